@@ -6,6 +6,7 @@ using LockService.Store;
 using LockService.Testing;
 using Xunit;
 using static LockService.Recipes.Testing.TestMessages;
+using static LockService.Recipes.Tests.Queues.QueueSteps;
 
 namespace LockService.Recipes.Tests.Queues;
 
@@ -237,6 +238,32 @@ public sealed class QueueRecipeTests(ZooKeeperFixture zookeeper) : IClassFixture
         await leaving.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(waiting));
     }
+
+    [Theory]
+    [InlineData(101, 0, 0)]
+    [InlineData(1, 257, 0)]
+    [InlineData(4, 226, 0)]
+    [InlineData(1, 0, 10)]
+    public Task Enqueue_beyond_a_limit_is_rejected(int count, int kilobytes, int priority) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            QueueRecipe queues = cluster.Start().Queues;
+            var message = new NewMessage(new byte[kilobytes * 1024]) { Priority = priority };
+
+            await Assert.ThrowsAsync<ArgumentException>(() => PutAsync(queues, [.. Enumerable.Repeat(message, count)]));
+        });
+
+    [Theory]
+    [InlineData(1_000_001, 60)]
+    [InlineData(1_000_000, 61)]
+    public Task Settings_beyond_a_limit_are_rejected(int maxLength, int windowMinutes) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            QueueRecipe queues = cluster.Start().Queues;
+            var settings = new QueueSettings { MaxLength = maxLength, DeduplicationWindow = TimeSpan.FromMinutes(windowMinutes) };
+
+            await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => ConfigureAsync(queues, settings));
+        });
 
     /// <summary>Creates the queue with its message and delivery segments, and leaves it empty.</summary>
     private static async Task EmptyAsync(TestInstance instance)

@@ -3,6 +3,8 @@ using LockService.Recipes.Queues.Administration;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using Xunit;
+using static LockService.Recipes.Tests.Queues.QueueSteps;
+using static LockService.Recipes.Tests.Queues.TimedMessages;
 
 namespace LockService.Recipes.Tests.Queues.Administration;
 
@@ -76,5 +78,21 @@ public sealed class MessageEditorTests
             // The message still blocks its group.
             LeasedMessage next = Assert.Single(await queues.DequeueAsync("q", 3, TimeSpan.FromMinutes(2), s_lease, CancellationToken.None));
             Assert.Equal((1, 2, id), (TestMessages.Number(next), next.DeliveryCount, next.MessageId));
+        });
+
+    [Fact]
+    public Task Dead_letter_that_is_given_a_delay_waits_for_the_current_message_of_its_group() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            QueueRecipe queues = cluster.Start().Queues;
+            IReadOnlyList<string> ids = await PutAsync(queues, Message(1) with { GroupId = "g" }, Message(2) with { GroupId = "g" });
+            Assert.Empty(await queues.NackAsync("q", await LeaseAsync(queues), null, default, outcome: DeliveryEnd.Rejected));
+            string[] current = await LeaseAsync(queues);
+
+            await queues.Messages.ChangeAsync("q", ids[0], TimeSpan.FromSeconds(1), null, null, default);
+
+            Assert.Empty(await queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(3), s_lease, default));
+            Assert.Empty(await queues.AckAsync("q", current, default));
+            Assert.Equal([1], await NumbersAsync(queues));
         });
 }

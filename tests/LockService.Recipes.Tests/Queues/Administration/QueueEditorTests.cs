@@ -2,12 +2,15 @@ using LockService.Recipes.Queues;
 using LockService.Recipes.Queues.Administration;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
+using LockService.Store;
 using LockService.Store.Documents;
 using Xunit;
+using static LockService.Recipes.Tests.Queues.QueueSteps;
+using static LockService.Recipes.Tests.Queues.TimedMessages;
 
 namespace LockService.Recipes.Tests.Queues.Administration;
 
-/// <summary>Tests how <see cref="QueueEditor"/> pauses a queue, and deletes a paused one.</summary>
+/// <summary>Tests how <see cref="QueueEditor"/> pauses and deletes a queue.</summary>
 public sealed class QueueEditorTests
 {
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
@@ -95,5 +98,31 @@ public sealed class QueueEditorTests
 
             Assert.Equal(recreate ? [3] : [], messages.Select(TestMessages.Number));
             Assert.False(consumer.IsPaused("q"));
+        });
+
+    [Fact]
+    public Task Only_one_of_a_deletion_and_an_update_with_the_same_condition_succeeds() =>
+        Scenario.RunAsync(cluster => RaceAsync(cluster, roundTrips: 4, async (slow, fast, pause) =>
+            {
+                await PutAsync(slow.Queues, Message(1));
+                var unchanged = new StateCondition(Versions: [new QueueSettings().Version]);
+
+                Task<RemoveResult> removal = slow.Queues.RemoveAsync("q", unchanged, null, default);
+                await cluster.PassAsync(pause);
+                QueueState? updated = await fast.Queues.SetAsync("q", new QueueSettings { MaxLength = 9 }, unchanged, null, default);
+
+                Assert.Equal(updated is null ? RemoveResult.Removed : RemoveResult.ConditionFailed, await removal);
+            }));
+
+    [Fact]
+    public Task Conditional_deletion_does_not_take_unreadable_settings_for_the_defaults() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            QueueRecipe queues = cluster.Start().Queues;
+            await PutAsync(queues, Message(1));
+            await cluster.Observer.SetDataAsync((await TreeAsync(cluster)).Tail, "unreadable"u8.ToArray(), -1);
+            var hasDefaults = new StateCondition(Versions: [new QueueSettings().Version]);
+
+            await Assert.ThrowsAsync<UnreadableDataException>(() => queues.RemoveAsync("q", hasDefaults, null, default));
         });
 }

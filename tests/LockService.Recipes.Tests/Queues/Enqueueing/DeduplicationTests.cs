@@ -9,6 +9,7 @@ using LockService.Simulation.Scenarios;
 using LockService.Store.Documents;
 using LockService.Testing;
 using Xunit;
+using static LockService.Recipes.Tests.Queues.QueueSteps;
 using static LockService.Recipes.Tests.Queues.TimedMessages;
 
 namespace LockService.Recipes.Tests.Queues.Enqueueing;
@@ -263,6 +264,22 @@ public sealed class DeduplicationTests(ZooKeeperFixture zookeeper) : IClassFixtu
         await answered;
         Assert.Equal(3, await instance.Queue.CountAsync(QueueFolder.Messages));
     }
+
+    [Fact]
+    public Task Key_rejects_duplicates_only_until_its_window_ends() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            QueueRecipe queues = cluster.Start().Queues;
+            await ConfigureAsync(queues, new QueueSettings { DeduplicationWindow = TimeSpan.FromSeconds(3) });
+
+            foreach (int number in (int[])[1, 2, 3])
+            {
+                await PutAsync(queues, Keyed(number));
+                await cluster.PassAsync(TimeSpan.FromSeconds(2));
+            }
+
+            Assert.Equal([1, 3], await NumbersAsync(queues));
+        });
 
     /// <summary>Runs a race on a new queue for each point between two round trips of an instance that is 20 ms from ZooKeeper.</summary>
     private static async Task RaceAsync(VirtualCluster cluster, Func<string, TimeSpan, Task> race)

@@ -2,8 +2,11 @@ using LockService.Recipes.Queues;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
+using LockService.Store;
 using LockService.Store.Documents;
 using Xunit;
+using static LockService.Recipes.Tests.Queues.QueueSteps;
+using static LockService.Recipes.Tests.Queues.TimedMessages;
 
 namespace LockService.Recipes.Tests.Queues.Storage;
 
@@ -93,4 +96,24 @@ public sealed class DeliveryRecordTests
         Assert.Equal(id.Secret, record.Secret);
         Assert.DoesNotContain(id.Secret, $"{id} {record}", StringComparison.Ordinal);
     }
+
+    [Fact]
+    public Task Full_store_omits_the_owner_from_the_history() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            QueueRecipe queues = cluster.Start(options => options with { ZooKeeperMegabytes = 1 }).Queues;
+            string id = (await PutAsync(queues, Message(1)))[0];
+            await Assert.ThrowsAsync<QuotaExceededException>(async () =>
+            {
+                for (int i = 0; i < 100; i++)
+                {
+                    await PutAsync(queues, new NewMessage(new byte[5_000]));
+                    await cluster.PassAsync(TimeSpan.FromMilliseconds(500));
+                }
+            });
+
+            Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, null, default, owner: "consumer"));
+
+            Assert.Null(Assert.Single((await queues.Messages.FindAsync("q", id, default))!.Deliveries).Owner);
+        });
 }

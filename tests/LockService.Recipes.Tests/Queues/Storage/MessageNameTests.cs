@@ -12,6 +12,7 @@ public sealed class MessageNameTests
     [InlineData("0a1b2c3d-0-5-7-0123456789abcdef-97k", true)]
     [InlineData("0a1b2c3d-0-5-97k", true)]
     [InlineData("0a1b2c3d-0-5-0k", false)]
+    [InlineData("0a1b2c3d-10-5", false)]
     [InlineData("k", false)]
     [InlineData("0a1b2c3d-0-5-0-0123456789ABCDEF", false)]
     [InlineData("0a1b2c3d-0-5-0-0123", false)]

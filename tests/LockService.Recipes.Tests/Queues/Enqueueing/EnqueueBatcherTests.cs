@@ -1,0 +1,41 @@
+using LockService.Recipes.Queues;
+using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
+using Xunit;
+using static LockService.Recipes.Tests.Queues.QueueSteps;
+using static LockService.Recipes.Tests.Queues.TimedMessages;
+
+namespace LockService.Recipes.Tests.Queues.Enqueueing;
+
+/// <summary>Tests which enqueues an instance puts into a write.</summary>
+public sealed class EnqueueBatcherTests
+{
+    [Fact]
+    public Task Enqueue_that_is_cancelled_while_the_queue_is_read_stores_nothing() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            QueueRecipe queues = cluster.StartDistant(1, latencyMs: 20)[0].Queues;
+            await ConfigureAsync(queues, new QueueSettings());
+            using var leaving = new CancellationTokenSource(TimeSpan.FromMilliseconds(10), cluster.Clock);
+
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => queues.EnqueueAsync("q", TestMessages.Bodies(1), leaving.Token));
+            await PutAsync(queues, Message(2));
+
+            Assert.Equal([2], await NumbersAsync(queues));
+        });
+
+    [Theory]
+    [InlineData(1, 50_000, 270_000)]
+    [InlineData(50, 1, 20_000)]
+    public Task Concurrent_enqueues_are_split_into_writes_of_bounded_size(int messages, int bodyBytes, int maxWriteBytes) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
+            NewMessage[] batch = [.. Enumerable.Repeat(new NewMessage(new byte[bodyBytes]), messages)];
+
+            await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => PutAsync(instance.Queues, batch)));
+
+            Assert.InRange(network.LargestRequest, 1, maxWriteBytes);
+        });
+}

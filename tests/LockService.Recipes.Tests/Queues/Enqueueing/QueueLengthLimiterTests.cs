@@ -1,0 +1,91 @@
+using LockService.Recipes.Queues;
+using LockService.Simulation.Scenarios;
+using LockService.Store;
+using LockService.Store.Documents;
+using LockService.Testing;
+using Xunit;
+using static LockService.Recipes.Tests.Queues.QueueSteps;
+using static LockService.Recipes.Tests.Queues.TimedMessages;
+
+namespace LockService.Recipes.Tests.Queues.Enqueueing;
+
+/// <summary>Tests a queue's maximum length when the queue changes while its messages are counted, or has expired messages.</summary>
+public sealed class QueueLengthLimiterTests
+{
+    [Fact]
+    public Task Message_that_is_enqueued_during_a_count_is_not_counted_twice() =>
+        Scenario.RunAsync(cluster => RaceAsync(cluster, roundTrips: 6, async (slow, fast, pause) =>
+            {
+                await ConfigureAsync(slow.Queues, new QueueSettings { MaxLength = 2 });
+
+                Task enqueue = PutAsync(slow.Queues, Message(1));
+                await cluster.PassAsync(pause);
+                await PutAsync(fast.Queues, Message(2));
+                await enqueue;
+
+                Assert.Equal([1, 2], (await NumbersAsync(fast.Queues)).Order());
+            }));
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Count_of_a_deleted_queue_does_not_apply_to_its_successor(bool isRecreated) =>
+        Scenario.RunAsync(cluster => RaceAsync(cluster, roundTrips: 6, async (slow, fast, pause) =>
+            {
+                var settings = new QueueSettings { MaxLength = 1 };
+                await ConfigureAsync(slow.Queues, settings);
+                await PutAsync(slow.Queues, Message(0));
+
+                Task<Exception?> enqueue = Record.ExceptionAsync(() => PutAsync(slow.Queues, Message(1))).AsTask();
+                await cluster.PassAsync(pause);
+                await fast.Queues.RemoveAsync("q", StateCondition.None, null, default);
+                if (isRecreated)
+                {
+                    await ConfigureAsync(fast.Queues, settings);
+                    await PutAsync(fast.Queues, Message(2));
+                }
+
+                Assert.True(await enqueue is null or QueueFullException, $"{await enqueue}");
+                Assert.InRange((await NumbersAsync(fast.Queues)).Count, 0, 1);
+            }));
+
+    [Fact]
+    public Task Full_queue_rejects_an_enqueue_although_its_tail_changes_during_every_count() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            (QueueRecipe slow, QueueRecipe fast) = (cluster.StartDistant(1, latencyMs: 10)[0].Queues, cluster.Start().Queues);
+            var settings = new QueueSettings { MaxLength = 1 };
+            await ConfigureAsync(slow, settings);
+            await PutAsync(slow, Message(1));
+
+            Task enqueue = PutAsync(slow, Message(2));
+            while (!enqueue.IsCompleted)
+            {
+                await ConfigureAsync(fast, settings);
+                await cluster.PassAsync(TimeSpan.FromMilliseconds(30));
+            }
+
+            await Assert.ThrowsAsync<QueueFullException>(() => enqueue);
+        });
+
+    [Fact]
+    public Task Enqueue_that_times_out_while_deleting_an_expired_message_reports_that_it_was_not_applied() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = StartWithClock(cluster, network);
+            await ConfigureAsync(instance.Queues, new QueueSettings { MaxLength = 2 });
+            await using (CoordinationInstance stopped = StartWithClock(cluster))
+            {
+                await PutAsync(stopped.Queues, Message(1) with { TimeToLive = TimeSpan.FromSeconds(1) });
+                await PutAsync(stopped.Queues, Message(2));
+            }
+
+            await cluster.PassAsync(TimeSpan.FromSeconds(3));
+            network.StallAtNext(RequestKind.Multi, TimeSpan.FromSeconds(3));
+
+            var error = await Assert.ThrowsAsync<StoreUnavailableException>(() => PutAsync(instance.Queues, Message(3)));
+
+            Assert.Contains("expired messages", error.Message, StringComparison.Ordinal);
+        });
+}
