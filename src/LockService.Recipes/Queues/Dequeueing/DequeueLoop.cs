@@ -207,8 +207,8 @@ internal sealed class DequeueLoop(
         long now = clock.GetTimestamp();
         if (requests.FindAll(request => request.WaitsUntil <= now) is { Count: > 0 } late)
         {
-            // These requests have timed out, but the window may be stale. An empty result must be linearizable, so first confirm with a
-            // synced read that no message is left for them.
+            // These requests have timed out, but the window may be stale. An empty result must not pass over a message that has been
+            // ready since they arrived, so first confirm with a synced read that no message is left for them.
             if (await TakeAsync(requests, WindowFreshness.Synced))
             {
                 return;
