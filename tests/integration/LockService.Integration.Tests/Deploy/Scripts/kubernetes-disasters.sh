@@ -9,6 +9,9 @@ restore() { restore_from lockservice.backup --yes; }
 # answering TEXT: runs the manual's restore in a terminal.
 answering() { script -qec "$(example operations/kubernetes.md Restore)" /dev/null <<< "$1"; }
 temporary_pods() { kubectl get pods --selector lockservice-restore -o jsonpath='{.items[*].metadata.uid}'; }
+backup_pods() { kubectl get pods --selector lockservice-backup -o name; }
+back_up() { deploy/kubernetes-backup.sh lockservice lockservice "$@"; }
+generations() { kubectl get "$servers" "$instances" -o jsonpath='{..metadata.generation}'; }
 
 # before PATTERN ACTION COMMAND...: runs the command, and the action before each of its calls of kubectl that matches the pattern.
 before() { PATTERN=$1 ACTION=$2 PATH=$PWD/hooks:$PATH "${@:3}"; }
@@ -44,7 +47,6 @@ assert_unchanged() {
 }
 
 mistakes_change_nothing() {
-  generations() { kubectl get "$servers" "$instances" -o jsonpath='{..metadata.generation}'; }
   generations > initial
   head -c -9 lockservice.backup > truncated.backup
   fails_with 'changed nothing' restore_from truncated.backup --yes
@@ -52,13 +54,18 @@ mistakes_change_nothing() {
   fails_with 'changed nothing' answering no
   fails_with 'no terminal' restore_from lockservice.backup
   fails_with 'number of seconds' restore_from lockservice.backup --yes --longest-ttl 5m
-  fails_with 'already exists' deploy/kubernetes-backup.sh lockservice lockservice lockservice.backup
+  fails_with 'already exists' back_up lockservice.backup
   RELEASE=guest fails_with 'no release' restore
   helm install guest deploy/helm --set replicas=0,settings.Anonymous=true \
     --set-literal "settings.ZooKeeper=$(echo lockservice-zookeeper-{0,1,2}:2181 | tr ' ' ,)"
   RELEASE=guest fails_with 'no ZooKeeper of its own' restore
   helm uninstall guest
   [[ $(generations) == "$(< initial)" ]]
+}
+
+confirmation_says_to_back_up_a_survivor() {
+  fails_with 'Scale to 0 and back up that volume first' answering no
+  fails_with 'The last change was made at' answering no
 }
 
 lose_the_race_for_a_pod() {
@@ -109,6 +116,110 @@ only_the_first_volume_survives() {
   on_volume 0 'cksum /zk/*/version-2/*' > survivor
   fails_with 'No volume was changed' before 'metadata.name=*-1' "$sync; kill \$RESTORE_PID; exit" restore
   [[ -n $(temporary_pods) && $(on_volume 0 'cksum /zk/*/version-2/*') == "$(< survivor)" ]]
+  restore
+  assert_restored
+}
+
+survivor_is_backed_up_and_restored() {
+  stop_workloads
+  kubectl delete pvc data-lockservice-zookeeper-0
+  on_volume 1 'rm -r /zk/data /zk/log'
+  on_volume 2 'cksum /zk/*/version-2/*' > survivor
+  follow kubernetes.md 'Back up a surviving volume' | grep -E 'Wrote [0-9]+ znodes.*The last change was made at'
+  [[ $(on_volume 2 'cksum /zk/*/version-2/*') == "$(< survivor)" ]]
+
+  fails_with 'has no volume' back_up wrong.backup lockservice-zookeeper-0
+  fails_with 'blank or damaged' back_up wrong.backup lockservice-zookeeper-1
+  fails_with 'has no server' back_up wrong.backup lockservice-zookeeper-3
+  fails_with Usage back_up wrong.backup ''
+  [[ ! -e wrong.backup && -z $(backup_pods) ]]
+
+  restore_from survivor.backup --yes
+  assert_unchanged
+  (($(client token) > $(< last-token)))
+  client token > last-token
+}
+
+# Restores a copy of the backup that has no restored-tokens, expects a rejection, and saves the suggested line in the file suggestion.
+assert_rejected_elsewhere() {
+  rm -rf elsewhere && mkdir elsewhere && cp lockservice.backup elsewhere
+  if restore_from elsewhere/lockservice.backup --yes &> rejection; then
+    echo "The restore was not rejected. The token was $(< last-token), and is now $(client token)." >&2
+    return 1
+  fi
+  prints "Add this line to $(pwd -P)/elsewhere/restored-tokens" cat rejection
+  grep -xE '[0-9]+' rejection > suggestion
+}
+
+restore_without_token_file_leaves_the_service_running() {
+  generations > initial
+  assert_rejected_elsewhere
+  [[ $(generations) == "$(< initial)" ]]
+  assert_unchanged
+}
+
+restore_without_token_file_changes_no_stopped_volume() {
+  # A server's currentEpoch can be far ahead of its snapshots, and of the other servers. A damaged one must not prevent a restore.
+  local epoch=$((($(< last-token) >> 32) + 5000))
+  stop_workloads
+  on_volume 2 'printf damaged > /zk/data/version-2/currentEpoch'
+  on_volume 1 "printf $epoch > /zk/data/version-2/currentEpoch"
+  on_volume 0 'cksum /zk/*/version-2/*' > survivor
+  assert_rejected_elsewhere
+  (($(< suggestion) == epoch << 32))
+  fails_with 'Cannot read' before 'zookeeper-1*currentEpoch' 'exit 1' restore
+  [[ -z $(temporary_pods) && $(on_volume 0 'cksum /zk/*/version-2/*') == "$(< survivor)" ]]
+
+  # After this interruption, the volumes have only snapshots.
+  cat suggestion >> elsewhere/restored-tokens
+  fails_with INCOMPLETE before cksum 'exit 1' restore_from elsewhere/lockservice.backup --yes
+  tail -n 1 elsewhere/restored-tokens > last-token
+  assert_rejected_elsewhere
+  [[ $(< suggestion) == "$(< last-token)" && $(temporary_pods | wc -w) == 3 ]]
+
+  cat suggestion >> elsewhere/restored-tokens
+  restore_from elsewhere/lockservice.backup --yes
+  assert_restored
+  cat elsewhere/restored-tokens >> restored-tokens
+}
+
+# The connection drops once the backup's pod exists.
+abandon_a_backup() { fails_with 'has failed' before 'pod/*-backup-' 'exit 1' back_up abandoned.backup; }
+
+reach_deadline() {
+  kubectl patch "$1" --patch 'spec: { activeDeadlineSeconds: 1 }'
+  kubectl wait "$1" --for jsonpath='{.status.phase}'=Failed --timeout 5m
+}
+
+backup_deletes_only_failed_backup_pods() {
+  local pod
+  abandon_a_backup
+  pod=$(backup_pods)
+  back_up concurrent.backup
+  [[ $(backup_pods) == "$pod" ]]
+  reach_deadline "$pod"
+  before phase=Failed 'exit 1' back_up without-cleanup.backup
+  back_up later.backup
+  [[ -z $(backup_pods) ]]
+}
+
+restore_deletes_failed_backup_pods() {
+  abandon_a_backup
+  reach_deadline "$(backup_pods)"
+  kubectl delete pvc "$(kubectl get "$(backup_pods)" -o jsonpath='{..claimName}')" --wait=false
+  restore
+  assert_restored
+  [[ -z $(backup_pods) ]]
+}
+
+restore_names_the_pods_that_block_a_claim() {
+  local pods
+  fails_with INCOMPLETE before 'zookeeper-1*rm -rf' 'exit 1' restore
+  pods=$(temporary_pods)
+  kubectl delete pvc data-lockservice-zookeeper-{1,2} --wait=false
+  fails_with $': lockservice-zookeeper-1 lockservice-zookeeper-2\nFirst suspend any sync' restore
+  [[ $(temporary_pods) == "$pods" ]]
+  kubectl delete pod lockservice-zookeeper-{1,2} --now
   restore
   assert_restored
 }
