@@ -195,6 +195,25 @@ public sealed class KeyedWaiterTests
             await Assert.ThrowsAsync<OutcomeUnknownException>(() => waiting);
         });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Waiter_is_granted_although_the_parent_znode_of_its_idempotency_record_was_deleted(bool isReleasedElsewhere) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_wait, default));
+            AcquireOptions keyed = Keyed("ann");
+            Task<AcquireResult> waiting = instance.Locks.AcquireAsync("a", keyed, default);
+            await cluster.PassAsync(s_second);
+            await cluster.Observer.DeleteAsync($"/lockservice/idempotency/{keyed.Key!.Shard}");
+
+            await using CoordinationInstance other = cluster.StartWithoutSweeps();
+            Assert.True(await (isReleasedElsewhere ? other : instance).Locks.ReleaseAsync("a", held.LeaseId));
+
+            await TestInstances.GrantedAsync(waiting);
+        });
+
     private static AcquireOptions Keyed(string owner, byte body = 0) =>
         s_wait with
         {
