@@ -5,6 +5,7 @@ using LockService.Recipes.Leases.Tracking;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Testing;
+using LockService.ZooKeeper;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 using static LockService.Recipes.Tests.Leases.LockRequests;
@@ -51,8 +52,10 @@ public sealed class OrphanSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture
             await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 0);
         });
 
-    [Fact]
-    public Task Sweep_finds_a_new_shared_holder_next_to_a_tracked_one() =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Sweep_finds_a_new_shared_holder_next_to_a_tracked_one(bool isHiddenAtFirst) =>
         Scenario.RunAsync(async cluster =>
         {
             await using CoordinationInstance here = cluster.StartWithoutSweeps();
@@ -62,6 +65,13 @@ public sealed class OrphanSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture
             await using (CoordinationInstance there = cluster.StartWithoutSweeps())
             {
                 await TestInstances.GrantedAsync(there.Locks.AcquireAsync("report", s_short with { Mode = LockMode.Shared }, default));
+            }
+
+            if (isHiddenAtFirst)
+            {
+                await cluster.Observer.AllowOnlyAsync("/lockservice/locks/report", Permissions.Write);
+                Assert.Equal(1, (await sweep.RunAsync(default)).Count);
+                await cluster.Observer.AllowOnlyAsync("/lockservice/locks/report", Permissions.All);
             }
 
             await sweep.RunAsync(default);
@@ -221,8 +231,11 @@ public sealed class OrphanSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture
             cluster.AssertTook(gone, TimeSpan.FromSeconds(2));
         });
 
-    [Fact]
-    public Task Sweep_removes_a_dead_waiter_that_the_sweeping_instance_already_knows_to_be_dead() =>
+    [Theory]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    public Task Sweep_unblocks_readers_behind_a_dead_waiter(bool isKeyed, bool isKnownToBeDead) =>
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
@@ -232,17 +245,42 @@ public sealed class OrphanSweepTests(ZooKeeperFixture zooKeeper) : IClassFixture
             await TestInstances.GrantedAsync(sweeping.Locks.AcquireAsync("a", s_read, default));
             LeaseGrant second = await TestInstances.GrantedAsync(sweeping.Locks.AcquireAsync("b", s_tenMinuteTry, default));
             Task waiting = Task.WhenAll(
-                dying.Locks.AcquireAsync("a", s_tenMinuteWait, default),
+                dying.Locks.AcquireAsync("a", isKeyed ? Keyed() : s_tenMinuteWait, default),
                 dying.Locks.AcquireAsync("b", s_tenMinuteWait, default)
             );
             await cluster.PassAsync(s_second);
             await DisconnectAsync(cluster, network, TimeSpan.FromMinutes(1));
 
-            await sweeping.Locks.ReleaseAsync("b", second.LeaseId);
+            if (isKnownToBeDead)
+            {
+                // The failed grant shows the instance that the session has ended.
+                await sweeping.Locks.ReleaseAsync("b", second.LeaseId);
+            }
+
             await sweeping.Get<OrphanSweepScheduler>().Create(LeaseKind.Lock).RunAsync(default);
 
             Assert.IsType<AcquireResult.Granted>(await third.Locks.AcquireAsync("a", s_read, default));
             await Record.ExceptionAsync(() => waiting);
+        });
+
+    /// <summary>In one of the two cases, the surviving instance is the one that ran the last sweep.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public Task Waiter_is_removed_when_its_instance_dies_although_nothing_was_committed_since_the_last_sweep(int dying) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork[] networks = [cluster.NewNetwork(), cluster.NewNetwork()];
+            CoordinationInstance[] instances = [.. networks.Select(network => cluster.Start(network: network))];
+            await TestInstances.GrantedAsync(instances[1 - dying].Locks.AcquireAsync("a", s_long, default));
+            Task waiting = Record.ExceptionAsync(() => instances[dying].Locks.AcquireAsync("a", s_hourWait, default)).AsTask();
+            await cluster.PassAsync(70 * s_second);
+
+            await DisconnectAsync(cluster, networks[dying], 20 * s_second);
+            await cluster.PassAsync(2 * s_second);
+
+            Assert.Empty((await cluster.Observer.QueueAsync("a")).Waiters);
+            await waiting;
         });
 
     private Task<TestInstance> ThereAsync() => TestInstance.StartAsync(zooKeeper, _here.Chroot);

@@ -1,6 +1,8 @@
 using System.Text;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Expiry;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Tracking;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using Xunit;
@@ -144,5 +146,27 @@ public sealed class RemainingTtlSaverTests
 
             Assert.Equal(s_held.Ttl, renewed?.Ttl);
             Assert.Single((await second.Locks.GetAsync("report", default)).Holders);
+        });
+
+    [Fact]
+    public Task At_most_1000_times_are_saved_and_older_message_leases_do_not_displace_them() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_held, default));
+            var table = instance.Get<LeaseExpiryTable>();
+            table.TrackVersion("/message", 0, s_held.Ttl, ExpiryCategory.Message);
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
+            for (int i = 0; i < 1_000; i++)
+            {
+                table.TrackVersion($"/lockservice/locks/other/{i}", 0, s_held.Ttl, ExpiryCategory.Resource);
+            }
+
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
+            await instance.Get<RemainingTtlSaver>().SaveAtShutdownAsync();
+
+            SavedLeaseTime[] saved = SavedLeaseTime.Parse(await cluster.Observer.GetDataAsync("/lockservice/lease-times"));
+            Assert.Equal(1_000, saved.Length);
+            Assert.DoesNotContain(saved, time => time.Path == "/message");
         });
 }

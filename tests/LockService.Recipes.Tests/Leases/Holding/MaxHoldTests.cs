@@ -45,6 +45,8 @@ public sealed class MaxHoldTests
             );
 
             Assert.Equal(TimeSpan.FromSeconds(4), grant.Ttl);
+            Assert.NotNull(await locks.RenewAsync("report", grant.LeaseId, TimeSpan.FromHours(1), default));
+            Assert.Equal(grant.Ttl, (await locks.GetLeaseAsync(grant.LeaseId, default))!.Ttl);
         });
 
     [Fact]
@@ -223,6 +225,27 @@ public sealed class MaxHoldTests
             }
 
             Assert.InRange(validUntil - granted, 2.4 * s_second, 2.6 * s_second);
+        });
+
+    [Fact]
+    public Task Grant_and_renewal_by_an_instance_without_the_shared_time_neither_shorten_nor_extend_the_maximum_hold_time() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            (CoordinationInstance one, CoordinationInstance two) = (cluster.Start(), cluster.Start());
+            await using CoordinationInstance unsynchronized = cluster.StartWithoutSweeps();
+            LeaseGrant first = await TestInstances.GrantedAsync(unsynchronized.Locks.AcquireAsync("l", s_try, default));
+            Task<AcquireResult> waiting = one.Locks.AcquireAsync("l", s_wait with { MaxHold = 10 * s_second }, default);
+            await cluster.PassAsync(20 * s_second);
+
+            // A recent write lets the waiter's instance date the grant, so that it returns the lease without renewing it.
+            await TestInstances.GrantedAsync(one.Locks.AcquireAsync("other", s_try, default));
+            Assert.True(await unsynchronized.Locks.ReleaseAsync("l", first.LeaseId));
+            LeaseGrant held = await TestInstances.GrantedAsync(waiting);
+            Assert.NotNull(await unsynchronized.Locks.RenewAsync("l", held.LeaseId, null, default));
+            Assert.NotNull(await one.Locks.RenewAsync("l", held.LeaseId, null, default));
+            await cluster.PassAsync(3 * s_second);
+
+            Assert.InRange((await two.Locks.RenewAsync("l", held.LeaseId, null, default))!.Ttl, 6.9 * s_second, 7.1 * s_second);
         });
 
     /// <summary>

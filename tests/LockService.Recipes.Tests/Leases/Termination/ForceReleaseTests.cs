@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Leases.Termination;
 using LockService.Recipes.Locks;
 using LockService.Recipes.Testing;
@@ -178,12 +180,14 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         }
     }
 
-    [Fact]
-    public Task Waiter_revoked_before_its_instance_sees_the_grant_gets_a_retryable_error() =>
+    [Theory]
+    [InlineData(60)]
+    [InlineData(0.3)]
+    public Task Waiter_revoked_before_its_instance_sees_the_grant_gets_a_retryable_error(double waitSeconds) =>
         Scenario.RunAsync(async cluster =>
         {
             StoreUnavailableException error = await Assert.ThrowsAsync<StoreUnavailableException>(() =>
-                RevokeUnseenGrantAsync(cluster, s_wait)
+                RevokeUnseenGrantAsync(cluster, s_wait with { Wait = TimeSpan.FromSeconds(waitSeconds) })
             );
 
             Assert.Contains("force-released", error.Message, StringComparison.Ordinal);
@@ -274,6 +278,32 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
 
             static Task ForceReleaseAsync(CoordinationInstance instance) =>
                 instance.Locks.ForceReleaseAsync("l", new ForceReleaseOptions { Caller = "admin", Key = Caller.Key("force", "key") });
+        });
+
+    [Fact]
+    public Task Force_release_that_times_out_after_its_first_transaction_reports_an_unknown_outcome() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
+            AcquireOptions shared = s_hourTry with { Mode = LockMode.Shared };
+            await Task.WhenAll(
+                Enumerable
+                    .Range(0, ForceRelease.MaxAtOnce + 1)
+                    .Select(_ => TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", shared, default)))
+            );
+            network.Latency = TimeSpan.FromMilliseconds(50);
+
+            Task revoking = instance.Locks.ForceReleaseAsync("l", s_break);
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("l", 1);
+
+            // Hold back the second transaction until the deadline has passed.
+            using (instance.Get<LeaseStore>().Of(LeaseKind.Lock).Documents.Enlist("l").RequestExclusiveAccess())
+            {
+                await cluster.PassAsync(TimeSpan.FromSeconds(3));
+            }
+
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() => revoking);
         });
 
     /// <summary>Hands the lock to a waiter and revokes its lease, while the waiter's instance receives nothing from ZooKeeper.</summary>

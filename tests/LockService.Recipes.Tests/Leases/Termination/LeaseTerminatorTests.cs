@@ -1,5 +1,6 @@
 using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Leases.Reading;
 using LockService.Recipes.Leases.Termination;
 using LockService.Recipes.Preview.Transactions;
@@ -9,6 +10,7 @@ using LockService.Simulation.Scenarios;
 using LockService.Store;
 using LockService.Store.Commit;
 using LockService.Store.Documents;
+using LockService.Testing;
 using Xunit;
 using static LockService.Recipes.Tests.Leases.LockRequests;
 
@@ -77,5 +79,90 @@ public sealed class LeaseTerminatorTests
             }
 
             Assert.Empty((await instance.Locks.GetAsync("b", default)).Holders);
+        });
+
+    [Fact]
+    public Task Renewal_saves_only_its_own_lease_from_a_write_that_expires_two() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            AcquireOptions shared = s_hourTry with { Mode = LockMode.Shared };
+            LeaseGrant abandoned = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("b", shared, default));
+            LeaseGrant renewed = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("b", shared, default));
+            Assert.NotNull(await instance.Locks.RenewAsync("b", renewed.LeaseId, null, default));
+
+            // Hold back the writes to the lock, so that both expiries are batched.
+            Task expiries;
+            using (instance.Get<LeaseStore>().Of(LeaseKind.Lock).Documents.Enlist("b").RequestExclusiveAccess())
+            {
+                expiries = Task.WhenAll(ExpireAsync(abandoned), ExpireAsync(renewed));
+            }
+
+            await expiries;
+            Assert.Equal(renewed.FencingToken, (await cluster.Observer.HolderAsync("b")).CreatedZxid);
+
+            Task ExpireAsync(LeaseGrant grant)
+            {
+                LeaseId lease = LeaseId.Parse("/lockservice", grant.LeaseId)!;
+                var removal = new HolderRemoval(lease.Node, LeaseEventType.Expired, Version: 0);
+                return instance.Get<LeaseTerminator>().EndAsync(lease, removal, instance.Get<CommitPipelines>().NewDeadline());
+            }
+        });
+
+    [Fact]
+    public Task Transaction_is_not_applied_if_its_lease_ends_between_its_read_and_its_write() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance slow = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance other = cluster.StartWithoutSweeps();
+            LeaseGrant held = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("b", s_hourTry, default));
+            Assert.True(await IncrementIfHeldAsync());
+
+            network.StallAtNext(RequestKind.MultiRead, TimeSpan.FromSeconds(0.5));
+            Task<bool> late = IncrementIfHeldAsync();
+            await cluster.PassAsync(TimeSpan.FromSeconds(0.1));
+            Assert.True(await other.Locks.ReleaseAsync("b", held.LeaseId));
+
+            Assert.False(await late);
+            Assert.Equal(1, (await other.Counters.GetAsync("c", default))!.Value);
+
+            async Task<bool> IncrementIfHeldAsync()
+            {
+                TransactionAnswer answer = await TestTransactions.RunAsync(
+                    slow,
+                    [new TransactionCondition.Lease(held.LeaseId)],
+                    [new TransactionOperation.Increment("c", new())]
+                );
+                return Assert.IsType<TransactionAnswer.Done>(answer).Succeeded;
+            }
+        });
+
+    [Fact]
+    public Task Transaction_that_releases_a_lease_twice_is_rejected() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("b", s_hourTry, default));
+            var release = new TransactionOperation.Release(held.LeaseId);
+
+            Assert.IsType<TransactionAnswer.Rejected>(await TestTransactions.RunAsync(instance, [], [release, release]));
+            Assert.True(await instance.Locks.VerifyAsync("b", held.LeaseId, default));
+        });
+
+    [Fact]
+    public Task Lease_that_its_lock_does_not_list_still_expires() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("b", s_hourTry, default));
+            string node = LeaseId.NewNodeName(LeaseKind.Lock);
+            LeaseRecord record = await cluster.Observer.RecordAsync("b") with { TtlMs = 1_000 };
+            await cluster.Observer.CreateAsync($"/lockservice/locks/b/{node}", record.ToBytes());
+            Assert.NotNull(await instance.Locks.GetLeaseAsync(LeaseIds.Of("b", node), default));
+
+            await cluster.PassAsync(2 * record.Duration);
+
+            Assert.Null(await instance.Locks.GetLeaseAsync(LeaseIds.Of("b", node), default));
         });
 }

@@ -198,5 +198,21 @@ public sealed class LockDelayTests(ZooKeeperFixture zooKeeper) : IClassFixture<Z
             await TestInstances.GrantedAsync(staying.Locks.AcquireAsync("report", s_try, default));
         });
 
+    [Fact]
+    public Task Outage_does_not_extend_a_lock_delay() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try with { LockDelay = 3 * s_delay }, default));
+            await instance.Locks.ForceReleaseAsync("report", s_break);
+            TimeSpan revoked = cluster.Now;
+
+            NetworkFaults.Disconnect(network, s_delay);
+
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 0);
+            cluster.AssertTook(revoked, 3 * s_delay);
+        });
+
     private Task WaitForLockDelayAsync(string name) => _instances.Observer.WaitForLockDelayAsync(name);
 }

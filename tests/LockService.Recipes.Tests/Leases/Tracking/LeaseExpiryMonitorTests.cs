@@ -1,4 +1,5 @@
 using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Tracking;
 using LockService.Recipes.Locks;
 using LockService.Recipes.Testing;
@@ -109,5 +110,76 @@ public sealed class LeaseExpiryMonitorTests
             await cluster.PassAsync(TimeSpan.FromSeconds(4));
 
             Assert.Empty(logger.Collector.GetSnapshot());
+        });
+
+    [Fact]
+    public Task Lease_renewed_through_an_instance_that_then_stops_expires_one_ttl_after_the_renewal_is_seen() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance granting = cluster.StartWithoutSweeps();
+            var ttl = TimeSpan.FromSeconds(2);
+            LeaseGrant held = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("report", s_try with { Ttl = ttl }, default));
+            TimeSpan granted = cluster.Now;
+            await using (CoordinationInstance renewing = cluster.StartWithoutSweeps())
+            {
+                Assert.NotNull(await renewing.Locks.RenewAsync("report", held.LeaseId, null, default));
+            }
+
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 0);
+
+            cluster.AssertTook(granted, 2 * ttl);
+        });
+
+    [Fact]
+    public Task Lease_that_an_ACL_hides_for_a_while_expires_once_it_is_readable_again_and_its_id_is_not_logged() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            var log = new FakeLogCollector();
+            await using var instance = new CoordinationInstance(
+                cluster.Options(),
+                cluster.Clock,
+                cluster.NewLogs(log.NewFactory()),
+                runsBackgroundTasks: false
+            );
+            await using CoordinationInstance other = cluster.StartWithoutSweeps();
+            LeaseGrant held = await TestInstances.GrantedAsync(
+                instance.Locks.AcquireAsync("report", s_try with { Ttl = TimeSpan.FromSeconds(1) }, default)
+            );
+            string path = LeaseId.Parse("/lockservice", held.LeaseId)!.Path;
+            await cluster.Observer.AllowOnlyAsync(path, Permissions.Write);
+
+            // The poller reads the tracked leases only after another instance has committed.
+            await TestInstances.GrantedAsync(other.Locks.AcquireAsync("other", s_try, default));
+            await instance.Get<TrackedLeasePoller>().PollAsync(TimeSpan.Zero, default);
+            await cluster.PassAsync(2 * held.Ttl);
+            await cluster.Observer.AllowOnlyAsync(path, Permissions.Read);
+
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 0);
+            Assert.DoesNotContain(log.GetSnapshot(), line => $"{line.Message} {line.Exception}".Contains(path, StringComparison.Ordinal));
+        });
+
+    [Fact]
+    public Task Overdue_lease_that_no_other_instance_expires_causes_one_reminder_and_delays_no_later_read() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            CoordinationInstance reading = cluster.Start(network: network);
+            cluster.Start();
+            var ttl = TimeSpan.FromSeconds(10);
+            await cluster.PassAsync(ttl);
+            await using (CoordinationInstance granting = cluster.StartWithoutSweeps())
+            {
+                await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("report", s_try with { Ttl = ttl }, default));
+            }
+
+            await cluster.PassAsync(1.1 * ttl);
+            Assert.Single((await reading.Locks.GetAsync("report", default)).Holders);
+            int requests = network.Requests;
+            await cluster.PassAsync(TimeSpan.FromSeconds(2));
+
+            TimeSpan sent = cluster.Now;
+            Assert.Single((await reading.Locks.GetAsync("report", default)).Holders);
+            cluster.AssertTook(sent, TimeSpan.Zero);
+            Assert.InRange(network.Requests - requests, 1, 20);
         });
 }

@@ -136,4 +136,23 @@ public sealed class LeaseExpiryTableTests
             await cluster.PassAsync(5 * s_second);
             Assert.Empty(await cluster.Observer.ReadHoldersAndWaitersAsync("abandoned"));
         });
+
+    [Fact]
+    public Task Lease_that_a_client_waits_for_is_read_first_although_earlier_leases_fill_the_batch() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            var table = instance.Get<LeaseExpiryTable>();
+            foreach (string path in (string[])["/a", "/b", "/c", "/awaited"])
+            {
+                table.TrackVersion(path, 0, s_second, ExpiryCategory.Resource);
+            }
+
+            table.Prioritize("/awaited");
+
+            Assert.Equal(
+                ["/awaited", "/a", "/b"],
+                table.TakeDue(now: long.MaxValue, maxBatchSize: 2).SelectMany(batch => batch).Select(lease => lease.Path)
+            );
+        });
 }

@@ -114,6 +114,27 @@ public sealed class MassExpiryTests
             Assert.NotEqual(0, await CountLocksAsync(cluster));
         });
 
+    /// <summary>The expiries in flight commit after the shorter outage, and time out during the longer one.</summary>
+    [Theory]
+    [InlineData(0.8)]
+    [InlineData(3)]
+    public Task Lease_that_is_in_the_backlog_when_an_outage_begins_can_be_renewed_after_it(double outageSeconds) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
+            await AcquireManyAsync(instance, 100);
+            LeaseGrant last = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("last", s_dead, default));
+            network.Latency = TimeSpan.FromMilliseconds(50);
+
+            // After one and a half round trips, all leases have been read, and the expiries of the first 100 are in flight.
+            await cluster.PassAsync(s_ttl + (3 * network.Latency));
+            NetworkFaults.Disconnect(network, outageSeconds * s_second);
+            await cluster.PassAsync((outageSeconds + 3) * s_second);
+
+            Assert.NotNull(await instance.Locks.RenewAsync("last", last.LeaseId, null, default));
+        });
+
     private static Task DrainAsync(int leases) =>
         Scenario.RunAsync(async cluster =>
         {
