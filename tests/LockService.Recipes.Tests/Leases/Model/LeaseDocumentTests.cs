@@ -57,6 +57,7 @@ public sealed class LeaseDocumentTests
 
         Assert.Equal(["again", "other"], document.SetPaused("first", true).AddWaiter(again).Waiters.Select(waiter => waiter.Node));
         Assert.Equal(["again", "other"], document.AddWaiter(again).SetPaused("first", true).Waiters.Select(waiter => waiter.Node));
+        Assert.NotNull(document.AddWaiter(again).SetPaused("first", false).WaiterOf("first"));
         Assert.Equal(
             ["other"],
             document.AddWaiter(again).RemoveHolder(new HolderRemoval("old")).GrantToNextWaiters().Waiters.Select(waiter => waiter.Node)
@@ -88,6 +89,43 @@ public sealed class LeaseDocumentTests
 
         Assert.Equal(document.ToBytes(), LeaseDocument.Parse(document.ToBytes())!.ToBytes());
         Assert.Null(LeaseDocument.Parse("something else"u8.ToArray()));
+    }
+
+    [Fact]
+    public void Reader_waits_while_the_lock_has_the_maximum_number_of_holders()
+    {
+        Holder[] holders = [.. Enumerable.Range(1, LeaseDocument.MaxHolders - 1).Select(i => new Holder($"{i}", "", LockMode.Shared))];
+        var document = new LeaseDocument { Holders = holders, Waiters = [Newcomer("last", -1), Newcomer("excess", -1)] };
+
+        Assert.Equal("excess", Assert.Single(document.GrantToNextWaiters().Waiters).Node);
+    }
+
+    [Fact]
+    public void One_write_grants_or_pauses_only_about_32_KiB_of_waiters()
+    {
+        var document = new LeaseDocument { Waiters = [.. Enumerable.Range(0, 5).Select(i => LargeReader($"{i}", 20_000))] };
+
+        Assert.Equal(2, document.GrantToNextWaiters().Holders.Length);
+        Assert.Equal(2, document.UpdatePauses(_ => true).UpdatePauses(_ => true).Waiters.Count(waiter => waiter.IsPaused));
+    }
+
+    [Theory]
+    [InlineData(12_499, true)]
+    [InlineData(12_500, false)]
+    public void Retries_of_an_active_waiter_exceed_the_limit_on_waiters_by_at_most_a_quarter(int attempts, bool isAdmitted)
+    {
+        Waiter attempt = Newcomer("attempt", 0) with { Key = new("1/k", "") };
+        var document = new LeaseDocument { Waiters = [.. Enumerable.Repeat(attempt, attempts)] };
+
+        Assert.Equal(isAdmitted, document.HasRoomFor(attempt));
+    }
+
+    [Fact]
+    public void Raising_a_ttl_changes_no_other_holder_and_never_lowers_it()
+    {
+        LeaseDocument document = new LeaseDocument { Waiters = [Newcomer("a", -1), Newcomer("b", -1)] }.GrantToNextWaiters();
+
+        Assert.Equal([5_000, 1_000], document.RaiseTtl("a", 5_000).RaiseTtl("a", 2_000).Holders.Select(holder => holder.TtlMs));
     }
 
     private static void CheckEveryOrder(int a, int b, int c, Dictionary<string, int>? explored)
@@ -195,6 +233,12 @@ public sealed class LeaseDocumentTests
                 Permits = Math.Max(0, wish),
             },
         };
+
+    private static Waiter LargeReader(string node, int bytes)
+    {
+        Waiter reader = Newcomer(node, -1);
+        return reader with { Lease = reader.Lease with { Value = new string('1', bytes) } };
+    }
 
     private enum Step
     {

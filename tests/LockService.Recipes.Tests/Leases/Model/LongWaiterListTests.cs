@@ -6,6 +6,7 @@ using LockService.Simulation.Scenarios;
 using LockService.Store;
 using LockService.Store.Documents;
 using LockService.Store.Requests;
+using LockService.Testing;
 using Xunit;
 
 namespace LockService.Recipes.Tests.Leases.Model;
@@ -190,6 +191,50 @@ public sealed class LongWaiterListTests
 
             await second.Locks.ForceReleaseAsync("l", new ForceReleaseOptions { Caller = "test" });
             await TestInstances.GrantedAsync(second.Locks.AcquireAsync("l", Options(3), default));
+        });
+
+    [Fact]
+    public Task Lowered_limit_ends_more_waits_than_one_write_can_notify_although_the_first_waiter_stays() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            SemaphoreRecipe semaphores = cluster.Start().Semaphores;
+            PermitOptions large = Permit(0) with { Permits = 2, Limit = 2, Key = null };
+            Assert.IsType<PermitResult.Granted>(await semaphores.AcquireAsync("s", large, default));
+            Task<PermitResult> small = semaphores.AcquireAsync("s", Permit(1), default);
+            await cluster.PassAsync(s_second);
+            Task<PermitResult[]> results = Task.WhenAll(Enumerable.Range(0, 240).Select(_ => semaphores.AcquireAsync("s", large, default)));
+            await cluster.PassAsync(s_second);
+
+            Assert.NotNull(await cluster.Start().Semaphores.SetAsync("s", 1, StateCondition.None, key: null, default));
+
+            Assert.DoesNotContain(await results.WaitAsync(10 * s_second, cluster.Clock), result => result is PermitResult.Granted);
+            Assert.False(small.IsCompleted);
+        });
+
+    [Fact]
+    public Task Sweep_deletes_the_remaining_pages_of_a_deleted_semaphore_after_the_deleting_instance_dies() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance dying = cluster.StartWithoutSweeps(options => options with { PageEntries = 2 }, network);
+            _ = Enumerable
+                .Range(0, 150)
+                .Select(i => dying.Semaphores.AcquireAsync("s", Permit(i) with { Limit = 1, Key = null }, default))
+                .ToList();
+            await cluster.PassAsync(2 * s_second);
+            network.Latency = s_second / 20;
+            Task removing = dying.Semaphores.RemoveAsync("s", new ForceReleaseOptions { Caller = "test" }, StateCondition.None, key: null);
+            await Eventually.TrueAsync("the first write commits", async () =>
+                (await cluster.Observer.QueueAsync("s", "semaphores")).IsVacant
+            );
+            NetworkFaults.Disconnect(network, s_long);
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() => removing);
+            Assert.NotNull(await cluster.Observer.ExistsAsync("/lockservice/semaphores/s"));
+
+            cluster.Start();
+            await cluster.PassAsync(10 * s_second);
+
+            Assert.Null(await cluster.Observer.ExistsAsync("/lockservice/semaphores/s"));
         });
 
     /// <summary>

@@ -4,7 +4,9 @@ using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Locks;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
+using LockService.Store;
 using LockService.Store.Commit;
+using LockService.Store.Quotas;
 using LockService.Store.Transactions;
 using LockService.Testing;
 using LockService.ZooKeeper;
@@ -165,5 +167,25 @@ public sealed class LeaseDocumentPolicyTests(ZooKeeperFixture zooKeeper) : IClas
 
             Assert.Single(await cluster.Observer.ReadHoldersAndWaitersAsync("l"));
             Assert.Contains("An exclusive lease has no other lease", Assert.Single(cluster.TakeBugs()), StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public Task New_lock_is_rejected_at_the_limit_on_names() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = cluster.Start(options => options with { ZooKeeperMegabytes = 1 });
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("first", s_hourTry, default));
+            await cluster.PassAsync(TimeSpan.FromSeconds(5));
+
+            // Real locks would reach the limit on stored bytes first.
+            await Task.WhenAll(
+                Enumerable
+                    .Range(0, instance.Get<StoreQuotas>().Limits.Names)
+                    .Select(i => cluster.Observer.CreateAsync($"/lockservice/locks/{i}"))
+            );
+            await cluster.PassAsync(TimeSpan.FromSeconds(30));
+
+            var rejection = await Assert.ThrowsAsync<QuotaExceededException>(() => instance.Locks.AcquireAsync("next", s_try, default));
+            Assert.Equal("names of locks", rejection.What);
         });
 }

@@ -1,6 +1,7 @@
 using LockService.Recipes.Elections;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Expiry;
+using LockService.Recipes.Leases.Holding;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Semaphores;
@@ -203,7 +204,7 @@ public sealed class LeaseRepairTests
 
             foreach (string name in names)
             {
-                Assert.Single(await cluster.Observer.ReadHoldersAndWaitersAsync(name));
+                Assert.True(Assert.Single((await cluster.Observer.QueueAsync(name)).Holders).IsDelay);
             }
         });
 
@@ -218,7 +219,9 @@ public sealed class LeaseRepairTests
             );
             await cluster.PassAsync(TimeSpan.FromMinutes(5));
 
-            Assert.NotEmpty(SavedLeaseTime.Parse(await cluster.Observer.GetDataAsync("/lockservice/lease-times")));
+            NodeData? saved = await cluster.Observer.GetDataAsync("/lockservice/lease-times");
+            Assert.NotEmpty(SavedLeaseTime.Parse(saved));
+            Assert.InRange(saved!.Data.Length, 1, 200 * 1024);
         });
 
     [Fact]
@@ -235,6 +238,58 @@ public sealed class LeaseRepairTests
             Assert.Null((await elections.GetAsync("x", default)).Leader);
             Assert.IsNotType<CampaignResult.Elected>(await elections.CampaignAsync("x", new() { Candidate = "third" }, default));
             Assert.IsType<CampaignResult.Elected>(await next);
+        });
+
+    [Fact]
+    public Task Repair_replaces_more_lost_leases_than_fit_in_one_transaction() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            AcquireOptions shared = s_holder with { Mode = LockMode.Shared };
+            LeaseGrant[] grants = await Task.WhenAll(
+                Enumerable.Range(0, 101).Select(_ => TestInstances.GrantedAsync(instance.Locks.AcquireAsync("x", shared, default)))
+            );
+            await Task.WhenAll(grants.Select(grant => cluster.Observer.DeleteAsync(LeaseId.Parse("/lockservice", grant.LeaseId)!.Path)));
+
+            await RepairAsync(instance);
+
+            Assert.Equal(grants.Length, (await cluster.Observer.QueueAsync("x")).Holders.Count(holder => holder.IsDelay));
+        });
+
+    [Fact]
+    public Task Waiter_that_joined_before_the_lease_was_lost_is_granted_without_a_sweep() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("x", s_holder, default));
+            Task<double> waited = SecondsUntilGrantedAsync(cluster, instance, "x");
+            await cluster.PassAsync(s_ttl / 2);
+
+            await LoseAsync(cluster, "x");
+
+            // The instance notices the loss when the TTL ends, and the waiter's next periodic check starts the repair.
+            Assert.InRange(await waited, 45, 71);
+        });
+
+    [Fact]
+    public Task Renewal_with_a_document_change_fails_for_a_lost_lease_that_the_document_still_lists() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance granting = cluster.StartWithoutSweeps();
+            await using CoordinationInstance other = cluster.StartWithoutSweeps();
+            LeaseGrant grant = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("x", s_holder, default));
+            await LoseAsync(cluster, "x");
+
+            Assert.Null(
+                await other
+                    .Get<Renewer>()
+                    .RenewWithDocumentChangeAsync(
+                        LeaseId.Parse("/lockservice", grant.LeaseId)!,
+                        new RenewTerms(null),
+                        document => document,
+                        other.Get<CommitPipelines>().NewDeadline()
+                    )
+            );
         });
 
     private static Task RepairAsync(CoordinationInstance instance, string name = "x") =>

@@ -5,8 +5,11 @@ using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Leases.Termination;
 using LockService.Recipes.Leases.Waiting;
 using LockService.Recipes.Locks;
+using LockService.Recipes.Semaphores;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
+using LockService.Store;
+using LockService.Store.Documents;
 using LockService.Store.Idempotency;
 using LockService.Store.Instances;
 using LockService.Store.Requests;
@@ -226,6 +229,27 @@ public sealed class LeaseWriteBuilderTests(ZooKeeperFixture zooKeeper) : IClassF
             return records[^1];
         }
     }
+
+    [Fact]
+    public Task Full_store_admits_the_retry_of_a_waiter_and_its_handover_but_no_new_waiter_or_limit() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            long? headroom = null;
+            CoordinationInstance full = cluster.Start(options => options with { DiskHeadroom = () => headroom });
+            LeaseGrant held = await TestInstances.GrantedAsync(full.Locks.AcquireAsync("l", s_try, default));
+            Assert.IsType<PermitResult.Granted>(await full.Semaphores.AcquireAsync("s", new() { Owner = "me", Limit = 1 }, default));
+            using var hangUp = new CancellationTokenSource(TimeSpan.FromSeconds(1), cluster.Clock);
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => full.Locks.AcquireAsync("l", Keyed(), hangUp.Token));
+
+            headroom = 512 * 1024;
+            Task<AcquireResult> retry = full.Locks.AcquireAsync("l", Keyed(), default);
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
+
+            await Assert.ThrowsAsync<QuotaExceededException>(() => full.Locks.AcquireAsync("l", s_wait, default));
+            await Assert.ThrowsAsync<QuotaExceededException>(() => full.Semaphores.SetAsync("s", 2, StateCondition.None, null, default));
+            Assert.True(await full.Locks.ReleaseAsync("l", held.LeaseId));
+            await TestInstances.GrantedAsync(retry);
+        });
 
     private static KeyedRequest Key(string key) => TestKeys.Request(key);
 

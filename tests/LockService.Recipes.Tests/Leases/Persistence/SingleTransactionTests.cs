@@ -50,5 +50,11 @@ public sealed class SingleTransactionTests
                 zxid,
                 (await StatAsync(cluster, $"elections/e/{LeaseId.Parse("/lockservice", leader.LeaseId)!.Node}")).ModifiedZxid
             );
+
+            // Once the lease has ended, the record is not reported as replayed.
+            Assert.True(await elections.ResignAsync("e", leader.LeaseId));
+            CampaignOptions retry = again with { Key = NewKey() };
+            Assert.IsNotType<CampaignResult.Elected>(await elections.CampaignAsync("e", retry, default));
+            Assert.False(retry.Key.Replayed);
         });
 }

@@ -2,9 +2,11 @@ using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Locks;
+using LockService.Recipes.Semaphores;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store;
+using LockService.Store.Documents;
 using LockService.Testing;
 using Xunit;
 using static LockService.Recipes.Tests.Leases.LockRequests;
@@ -109,6 +111,78 @@ public sealed class WaiterRecoveryTests
 
             await Task.WhenAll(original, cluster.PassAsync(30 * s_second));
             Assert.Null(await cluster.Observer.GetDataAsync("/lockservice/locks/a"));
+        });
+
+    [Fact]
+    public Task Release_grants_more_readers_than_fit_in_one_write_at_once() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", s_hourTry, default));
+            AcquireOptions shared = s_hourWait with { Mode = LockMode.Shared };
+            Task readers = Task.WhenAll(
+                Enumerable
+                    .Range(0, LeaseDocument.MaxGrants + 1)
+                    .Select(_ => TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", shared, default)))
+            );
+            await cluster.PassAsync(2 * s_second);
+
+            TimeSpan released = cluster.Now;
+            Assert.True(await instance.Locks.ReleaseAsync("l", held.LeaseId));
+
+            await readers;
+            cluster.AssertTook(released, TimeSpan.Zero);
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Release_that_finds_a_dead_waiter_keeps_its_position_only_for_a_retry_and_needs_no_sweep_to_remove_it(bool isKeyed) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance dead = cluster.StartWithoutSweeps(s_patient, network);
+            await using CoordinationInstance healthy = cluster.StartWithoutSweeps();
+            LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_hourTry, default));
+            Task original = Record.ExceptionAsync(() => dead.Locks.AcquireAsync("a", isKeyed ? Keyed() : s_bobWait, default)).AsTask();
+            await cluster.PassAsync(s_second);
+            Disconnect(network, 60 * s_second);
+            await cluster.PassAsync(2 * s_expired);
+
+            Assert.True(await healthy.Locks.ReleaseAsync("a", held.LeaseId));
+
+            Assert.Equal(isKeyed ? 1 : 0, (await cluster.Observer.QueueAsync("a")).Waiters.Length);
+            await cluster.PassAsync(PlaceholderZnode.Ttl + Waiter.RetryWindow + s_second);
+            Assert.Null(await cluster.Observer.ExistsAsync("/lockservice/locks/a"));
+            await original;
+        });
+
+    [Fact]
+    public Task Rejected_change_of_a_semaphore_with_a_dead_waiter_is_not_replayed_as_a_success() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance dead = cluster.StartWithoutSweeps(s_patient, network);
+            await using CoordinationInstance healthy = cluster.StartWithoutSweeps();
+            var permit = new PermitOptions
+            {
+                Owner = "me",
+                Limit = 1,
+                Wait = s_wait.Wait,
+            };
+            Assert.IsType<PermitResult.Granted>(await healthy.Semaphores.AcquireAsync("s", permit, default));
+            LeaseGrant held = await TestInstances.GrantedAsync(healthy.Locks.AcquireAsync("a", s_try, default));
+            Task waiting = Task.WhenAll(dead.Semaphores.AcquireAsync("s", permit, default), dead.Locks.AcquireAsync("a", s_wait, default));
+            await cluster.PassAsync(s_second);
+            Disconnect(network, 10 * s_second);
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() => waiting);
+
+            // The failed grant shows the instance that the session has ended, so its next write to the semaphore would remove that waiter.
+            Assert.True(await healthy.Locks.ReleaseAsync("a", held.LeaseId));
+
+            var outdated = new StateCondition(Versions: [1]);
+            Assert.Null(await healthy.Semaphores.SetAsync("s", 5, outdated, TestKeys.Request("k"), default));
+            Assert.Null(await healthy.Semaphores.SetAsync("s", 5, outdated, TestKeys.Request("k"), default));
         });
 
     /// <summary>

@@ -1,10 +1,13 @@
 using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Leases.Tracking;
 using LockService.Recipes.Leases.Waiting;
 using LockService.Recipes.Locks;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store;
+using LockService.Store.Requests;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
@@ -251,5 +254,75 @@ public sealed class AcquisitionTests(ZooKeeperFixture zooKeeper) : IClassFixture
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
             await cluster.PassAsync(s_second);
             Assert.Empty(instance.Get<WaiterMailboxes>().All);
+        });
+
+    [Fact]
+    public Task Short_lease_whose_reply_took_more_than_a_quarter_of_its_ttl_is_renewed_before_it_is_returned() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("other", s_try, default));
+            network.StallAtNext(RequestKind.Multi, 0.6 * s_second);
+            TimeSpan sent = cluster.Now;
+
+            LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", s_try with { Ttl = s_second }, default));
+
+            Assert.InRange(sent + grant.Waited + grant.Ttl - cluster.Now, 0.9 * s_second, s_second);
+        });
+
+    [Fact]
+    public Task Lease_of_a_request_without_a_key_is_released_after_an_unknown_outcome() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(s_lasting, network);
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("other", s_try, default));
+            network.DropNextReply(RequestKind.Multi);
+            network.Refuse(4 * s_second);
+
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() => instance.Locks.AcquireAsync("l", s_hourTry, default));
+
+            Assert.Single(await cluster.Observer.ReadHoldersAndWaitersAsync("l"));
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("l", 0);
+        });
+
+    [Fact]
+    public Task Acquire_that_times_out_behind_other_writers_is_not_retried_after_its_wait_has_elapsed() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("other", s_wait, default));
+
+            Task<AcquireResult> asking;
+            using (instance.Get<LeaseStore>().Of(LeaseKind.Lock).Documents.Enlist("l").RequestExclusiveAccess())
+            {
+                asking = instance.Locks.AcquireAsync("l", s_try with { Wait = s_second }, default);
+                await cluster.PassAsync(3 * s_second);
+            }
+
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => asking);
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Other_instances_skip_a_waiter_whose_client_is_suspected(bool isSuspectedOnArrival) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance serving = cluster.StartWithoutSweeps();
+            await using CoordinationInstance other = cluster.StartWithoutSweeps();
+            LeaseGrant held = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("l", s_try, default));
+            var liveness = new CallerLiveness { IsSuspected = isSuspectedOnArrival };
+            Task<AcquireResult> waiting = serving.Locks.AcquireAsync("l", s_wait with { Liveness = liveness }, default);
+            await cluster.PassAsync(s_moment);
+            liveness.IsSuspected = true;
+            await cluster.PassAsync(s_moment);
+
+            Assert.True(await other.Locks.ReleaseAsync("l", held.LeaseId));
+
+            Assert.Empty((await other.Locks.GetAsync("l", default)).Holders);
+            liveness.IsSuspected = false;
+            await TestInstances.GrantedAsync(waiting);
         });
 }

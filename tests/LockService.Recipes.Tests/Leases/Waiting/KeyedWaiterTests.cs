@@ -195,6 +195,26 @@ public sealed class KeyedWaiterTests
             await Assert.ThrowsAsync<OutcomeUnknownException>(() => waiting);
         });
 
+    [Fact]
+    public Task Acquire_that_a_shutdown_ends_before_its_write_is_sent_does_not_take_the_lock() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance going = cluster.StartWithoutSweeps();
+            await TestInstances.GrantedAsync(going.Locks.AcquireAsync("b", s_wait, default));
+
+            using (going.Get<LeaseStore>().Of(LeaseKind.Lock).Documents.Enlist("a").RequestExclusiveAccess())
+            {
+                Task<AcquireResult> asking = going.Locks.AcquireAsync("a", Keyed("ann"), default);
+                await cluster.PassAsync(s_second / 10);
+                going.Drain();
+                await Assert.ThrowsAsync<OutcomeUnknownException>(() => asking);
+                await cluster.PassAsync(s_second / 10);
+            }
+
+            await cluster.PassAsync(s_second);
+            Assert.Empty(await cluster.Observer.ReadHoldersAndWaitersAsync("a"));
+        });
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -1,14 +1,18 @@
 using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Waiting;
+using LockService.Recipes.Semaphores;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store;
+using LockService.Store.Documents;
 using LockService.Store.Idempotency;
 using Xunit;
 
 namespace LockService.Recipes.Tests.Leases.Waiting;
 
-/// <summary>Tests that <see cref="RejectionBuilder"/> never reports a lock as held to the retry of a request that was granted.</summary>
+/// <summary>
+/// Tests which result <see cref="RejectionBuilder"/> chooses. It never reports a lock as held to the retry of a request that was granted.
+/// </summary>
 public sealed class RejectionBuilderTests
 {
     private static readonly AcquireOptions s_other = new() { Owner = "other" };
@@ -77,6 +81,27 @@ public sealed class RejectionBuilderTests
             AcquireOptions different = s_other with { Key = TestKeys.Request("key", content: "different") };
 
             await Assert.ThrowsAsync<IdempotencyMismatchException>(() => second.Locks.AcquireAsync("a", different, default));
+        });
+
+    [Fact]
+    public Task Waiter_that_times_out_after_the_limit_was_changed_gets_no_limit_conflict() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            var permits = new PermitOptions
+            {
+                Owner = "me",
+                Permits = 2,
+                Limit = 2,
+                Wait = TimeSpan.FromSeconds(2),
+            };
+            Assert.IsType<PermitResult.Granted>(await instance.Semaphores.AcquireAsync("s", permits, default));
+            Task<PermitResult> waiting = instance.Semaphores.AcquireAsync("s", permits, default);
+            await cluster.PassAsync(permits.Wait / 2);
+
+            Assert.NotNull(await instance.Semaphores.SetAsync("s", 3, StateCondition.None, null, default));
+
+            Assert.IsType<PermitResult.NoPermits>(await waiting);
         });
 
     private static AcquireOptions Keyed(string key) => new() { Owner = "me", Key = TestKeys.Request(key) };

@@ -5,6 +5,7 @@ using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using Xunit;
 using static LockService.Recipes.Tests.Leases.LockRequests;
+using static LockService.Recipes.Tests.Leases.NetworkFaults;
 
 namespace LockService.Recipes.Tests.Leases.Waiting;
 
@@ -67,5 +68,23 @@ public sealed class RemoteGrantWatcherTests
             await cluster.PassAsync(TimeSpan.FromSeconds(30));
 
             Assert.True(waiting.IsCompleted);
+        });
+
+    [Fact]
+    public Task Waiter_whose_instance_has_opened_a_new_session_is_granted_by_another_instance() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(s_patient, network);
+            await using CoordinationInstance other = cluster.StartWithoutSweeps();
+            LeaseGrant held = await TestInstances.GrantedAsync(other.Locks.AcquireAsync("l", s_hourTry, default));
+            Task<AcquireResult> waiting = instance.Locks.AcquireAsync("l", s_wait, default);
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
+
+            Disconnect(network, s_expired);
+            await cluster.PassAsync(2 * s_expired);
+            Assert.True(await other.Locks.ReleaseAsync("l", held.LeaseId));
+
+            await TestInstances.GrantedAsync(waiting);
         });
 }

@@ -101,4 +101,36 @@ public sealed class WaiterTakeoverTests
             await cluster.PassAsync(20 * s_second);
             Assert.Empty((await healthy.Locks.GetAsync("a", default)).Holders);
         });
+
+    [Fact]
+    public Task Earlier_attempt_that_times_out_does_not_withdraw_its_retry() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            (CoordinationInstance first, CoordinationInstance second) = (cluster.Start(), cluster.Start());
+            LeaseGrant held = await TestInstances.GrantedAsync(second.Locks.AcquireAsync("a", s_holderTry, default));
+            Task<AcquireResult> original = first.Locks.AcquireAsync("a", Keyed() with { Wait = 2 * s_second }, default);
+            await cluster.PassAsync(s_second);
+            Task<AcquireResult> retry = second.Locks.AcquireAsync("a", Keyed(), default);
+
+            Assert.IsType<AcquireResult.Held>(await original);
+            Assert.True(await second.Locks.ReleaseAsync("a", held.LeaseId));
+
+            await TestInstances.GrantedAsync(retry);
+        });
+
+    [Fact]
+    public Task Different_request_that_reuses_the_key_does_not_withdraw_the_waiter() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            (CoordinationInstance first, CoordinationInstance second) = (cluster.Start(), cluster.Start());
+            LeaseGrant held = await TestInstances.GrantedAsync(second.Locks.AcquireAsync("a", s_holderTry, default));
+            Task<AcquireResult> waiting = first.Locks.AcquireAsync("a", Keyed(), default);
+            await cluster.PassAsync(s_second);
+
+            AcquireOptions different = s_try with { Key = TestKeys.Request("k", content: "different") };
+            Assert.IsType<AcquireResult.Held>(await second.Locks.AcquireAsync("a", different, default));
+            Assert.True(await second.Locks.ReleaseAsync("a", held.LeaseId));
+
+            await TestInstances.GrantedAsync(waiting);
+        });
 }
