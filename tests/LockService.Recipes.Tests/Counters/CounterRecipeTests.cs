@@ -1,5 +1,6 @@
 using LockService.Recipes.Counters;
 using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
 using LockService.Store;
 using LockService.Store.Documents;
 using LockService.Store.Requests;
@@ -54,6 +55,7 @@ public sealed class CounterRecipeTests(ZooKeeperFixture zookeeper) : IClassFixtu
     [InlineData("1.5")]
     [InlineData("five")]
     [InlineData("5 until noon")]
+    [InlineData("five until 90000")]
     [InlineData("9223372036854775808")]
     public async Task Znode_with_invalid_data_is_rejected_and_left_unchanged(string data)
     {
@@ -65,6 +67,9 @@ public sealed class CounterRecipeTests(ZooKeeperFixture zookeeper) : IClassFixtu
             instance.Counters.IncrementAsync("c", new IncrementOptions(), CancellationToken.None)
         );
         await Assert.ThrowsAsync<UnreadableDataException>(() => instance.Counters.GetAsync("c", CancellationToken.None));
+        await Assert.ThrowsAsync<UnreadableDataException>(() =>
+            instance.Counters.RemoveAsync("c", new StateCondition(Versions: [1]), CancellationToken.None)
+        );
         Assert.Equal(data, await instance.TextAsync(Path));
     }
 
@@ -299,4 +304,20 @@ public sealed class CounterRecipeTests(ZooKeeperFixture zookeeper) : IClassFixtu
 
         Assert.Empty((await instance.Counters.ListAsync("", "", 1, CancellationToken.None)).Items);
     }
+
+    [Theory]
+    [InlineData(4)]
+    [InlineData(6)]
+    public Task Long_poll_waits_while_the_value_is_outside_its_range(long start) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            await instance.Counters.SetAsync("c", start, StateCondition.None, default);
+            Task<CounterState?> polling = instance.Counters.WaitAsync("c", 5, 5, null, TimeSpan.FromMinutes(1), default);
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
+
+            await instance.Counters.SetAsync("c", 5, StateCondition.None, default);
+
+            Assert.Equal(5, (await polling)!.Value);
+        });
 }

@@ -144,6 +144,40 @@ public sealed class BlockedTimeTrackerTests
             Assert.Equal("visible", Assert.Single(await instance.Locks.GetBlockingAsync(default)).Name);
         });
 
+    [Fact]
+    public Task Holder_that_has_kept_no_client_out_for_26_hours_is_no_longer_reported() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            var clock = new FaultyClock(cluster.Clock);
+            await using var instance = new CoordinationInstance(cluster.Options(), clock, cluster.NewLogs());
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("job", s_holder, default));
+            Assert.IsType<AcquireResult.Held>(await instance.Locks.AcquireAsync("job", s_holder, default));
+            await cluster.PassAsync(TimeSpan.FromMinutes(1.1));
+
+            clock.WallClockError = TimeSpan.FromHours(25);
+            Assert.Single(await instance.Locks.GetBlockingAsync(default));
+            clock.WallClockError = TimeSpan.FromHours(26);
+            Assert.Empty(await instance.Locks.GetBlockingAsync(default));
+        });
+
+    [Fact]
+    public Task At_most_10000_blocked_resources_are_noted_between_two_saves() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = cluster.Start();
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("job", s_holder, default));
+            await cluster.PassAsync(TimeSpan.FromSeconds(5));
+            for (int i = 0; i < 10_000; i++)
+            {
+                instance.Get<BlockedTimeTracker>().RecordBlocked(LessorOf(instance, "lock").ResourceNamed($"{i}"), TimeSpan.Zero);
+            }
+
+            Assert.IsType<AcquireResult.Held>(await instance.Locks.AcquireAsync("job", s_holder, default));
+            await cluster.PassAsync(TimeSpan.FromMinutes(1.1));
+
+            Assert.Empty(await instance.Locks.GetBlockingAsync(default));
+        });
+
     private static LeaseManager LessorOf(CoordinationInstance instance, string kind) =>
         instance.Get<IServiceProvider>().GetRequiredKeyedService<LeaseManager>(kind);
 

@@ -167,6 +167,59 @@ public sealed class DeadlockDetectorTests
             Assert.Equal("visible", Assert.Single((await instance.Locks.GetWaitsAsync(_ => true, default)).Waits).Lock);
         });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Cycle_that_ends_before_the_second_read_is_not_reported(bool waiterLeaves) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance reading = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("one", For("a"), default));
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("two", For("b"), default));
+            using var hangUp = new CancellationTokenSource();
+            _ = instance.Locks.AcquireAsync("two", For("a", seconds: 60), hangUp.Token);
+            _ = instance.Locks.AcquireAsync("one", For("b", seconds: 60), default);
+            await cluster.PassAsync(s_moment);
+            network.Latency = s_moment;
+            TimeSpan sent = cluster.Now;
+            Assert.Single((await reading.Locks.GetWaitsAsync(_ => true, default)).Deadlocks);
+            TimeSpan duration = cluster.Now - sent;
+
+            // End the cycle while the last read is on its way to ZooKeeper.
+            Task<WaitGraph> graph = reading.Locks.GetWaitsAsync(_ => true, default);
+            await cluster.PassAsync(duration - (1.5 * network.Latency));
+            if (waiterLeaves)
+            {
+                await hangUp.CancelAsync();
+            }
+            else
+            {
+                Assert.True(await instance.Locks.ReleaseAsync("one", held.LeaseId));
+            }
+
+            Assert.Equal(2, (await graph).Waits.Count);
+            Assert.Empty((await graph).Deadlocks);
+        });
+
+    [Fact]
+    public Task Graph_is_truncated_after_10000_waits() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            AcquireOptions reader = For("reader") with { Mode = LockMode.Shared };
+            await Task.WhenAll(
+                Enumerable.Range(0, 100).Select(_ => TestInstances.GrantedAsync(instance.Locks.AcquireAsync("one", reader, default)))
+            );
+            _ = Enumerable.Range(0, 101).Select(_ => instance.Locks.AcquireAsync("one", For("writer", seconds: 60), default)).ToList();
+            await cluster.PassAsync(s_moment);
+
+            WaitGraph graph = await instance.Locks.GetWaitsAsync(_ => true, default);
+
+            Assert.Equal((10_000, true), (graph.Waits.Count, graph.IsTruncated));
+        });
+
     private static AcquireOptions For(string owner, int seconds = 0) =>
         new()
         {

@@ -2,6 +2,7 @@ using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Reading;
 using LockService.Recipes.Locks;
 using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
 using LockService.Store.Requests;
 using LockService.Testing;
 using Xunit;
@@ -70,6 +71,26 @@ public sealed class LeaseListingTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     [Fact]
     [Trait("Category", "Long")]
     public Task Ten_thousand_held_locks_are_listed_and_a_page_of_a_thousand_takes_few_requests() => ListPageAsync(first: 0, count: 10_000);
+
+    [Fact]
+    public Task List_stops_with_a_cursor_after_20_pages_of_locks_that_have_only_paused_waiters() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            AcquireOptions silent = s_hourWait with { Liveness = new CallerLiveness { IsSuspected = true } };
+            foreach (string name in Enumerable.Range(1, 21).Select(i => $"l{i:D2}"))
+            {
+                LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync(name, s_hourTry, default));
+                _ = instance.Locks.AcquireAsync(name, silent, default);
+                await cluster.Observer.WaitForHoldersAndWaitersAsync(name, 2);
+                Assert.True(await instance.Locks.ReleaseAsync(name, held.LeaseId));
+            }
+
+            var page = await instance.Locks.ListAsync("", "", 1, default);
+
+            Assert.Empty(page.Items);
+            Assert.Equal("l20", page.Next);
+        });
 
     /// <summary>
     /// Acquires <paramref name="count"/> consecutively numbered locks, then checks that listing numbers 5,000 to 5,999 takes few reads.

@@ -1,7 +1,10 @@
 using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Reading;
 using LockService.Recipes.Locks;
 using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
+using LockService.Store;
 using LockService.Testing;
 using Xunit;
 using static LockService.Recipes.Tests.Leases.LockRequests;
@@ -105,6 +108,8 @@ public sealed class LeaseReaderTests(ZooKeeperFixture zooKeeper) : IClassFixture
     [InlineData("AAAAAAAAAAAAAAAAAAAAAAAAAAAA.")]
     [InlineData("AAAAAAAAAAAAAAAAAAAAAAAAAAAA.report")]
     [InlineData("AAAAAAAAAAAAAAAAAAAAAAAAAAAA.../../zookeeper")]
+    [InlineData("xAAAAAAAAAAAAAAAAAAAAAA.report")]
+    [InlineData("l/../AAAAAAAAAAAAAAAAAA.report")]
     public async Task Malformed_lease_id_is_not_found(string text)
     {
         LockRecipe locks = _instances.Start().Locks;
@@ -125,4 +130,18 @@ public sealed class LeaseReaderTests(ZooKeeperFixture zooKeeper) : IClassFixture
         Assert.False(await locks.VerifyAsync("report", token, default));
         Assert.Single((await locks.GetAsync("report", default)).Holders);
     }
+
+    [Fact]
+    public Task Unreadable_lease_fails_its_own_read_but_not_the_other_leases_of_a_bulk_renewal() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance granting = cluster.StartWithoutSweeps();
+            await using CoordinationInstance other = cluster.StartWithoutSweeps();
+            LeaseGrant bad = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("bad", s_try, default));
+            LeaseGrant good = await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("good", s_try, default));
+            await cluster.Observer.SetDataAsync(LeaseId.Parse("/lockservice", bad.LeaseId)!.Path, "v2"u8.ToArray(), -1);
+
+            await Assert.ThrowsAsync<UnreadableDataException>(() => other.Locks.GetLeaseAsync(bad.LeaseId, default));
+            Assert.Single((await other.BulkLeases.RenewAsync([bad.LeaseId, good.LeaseId], null, default)).Renewed);
+        });
 }
