@@ -1,5 +1,6 @@
 using LockService.Recipes.Queues;
 using LockService.Recipes.Queues.Administration;
+using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Clients;
 using LockService.Simulation.Scenarios;
@@ -7,7 +8,10 @@ using LockService.Store;
 using LockService.Store.Documents;
 using LockService.Store.Requests;
 using LockService.Testing;
+using LockService.ZooKeeper;
 using Xunit;
+using static LockService.Recipes.Tests.Queues.QueueSteps;
+using static LockService.Recipes.Tests.Queues.TimedMessages;
 
 namespace LockService.Recipes.Tests.Queues.Administration;
 
@@ -17,6 +21,10 @@ public sealed class BulkMessageEditorTests
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_hour = TimeSpan.FromHours(1);
+    private static readonly TimeSpan s_latency = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Five round trips, after which a bulk change has read its messages but has not changed them.</summary>
+    private static readonly TimeSpan s_untilFirstWrite = 5 * 2 * s_latency;
 
     [Fact]
     public Task Purge_deletes_messages_in_the_given_state_and_keeps_leased_ones() =>
@@ -133,6 +141,55 @@ public sealed class BulkMessageEditorTests
             Assert.Equal(0, (await queues.GetAsync("q", default))!.Ready);
 
             Task<long?> PurgeAsync() => queues.Messages.PurgeAsync("q", null, Caller.Key("purge", "key"), default);
+        });
+
+    [Fact]
+    public Task Redrive_that_fails_at_one_message_after_a_conflict_leaves_the_later_ones_dead() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance slow = cluster.StartWithoutSweeps(network: network);
+            QueueRecipe fast = cluster.Start().Queues;
+            await ConfigureAsync(fast, new QueueSettings { MaxDeliveries = 1 });
+            IReadOnlyList<string> ids = await PutAsync(slow.Queues, Message(0), Message(1), Message(2), Message(3));
+            Assert.Empty(await fast.NackAsync("q", await LeaseAsync(fast, count: 4), TimeSpan.Zero, default));
+            QueueTree tree = await TreeAsync(cluster);
+            await cluster.Observer.AllowOnlyAsync(tree.Delivery(DeliveryId.MessageOf(tree.Incarnation, ids[2])!.Value), Permissions.Read);
+
+            network.Latency = s_latency;
+            Task<long?> redrive = slow.Queues.Messages.RedriveAsync("q", null, null, default);
+            await cluster.PassAsync(s_untilFirstWrite);
+            Assert.Equal(MessageChangeResult.Done, await fast.Messages.RemoveAsync("q", ids[0], isForced: false, null, default));
+
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() => redrive);
+            Assert.Equal([1], await NumbersAsync(fast));
+        });
+
+    [Fact]
+    public Task Purge_reports_an_unknown_outcome_if_one_deletion_is_rejected_and_the_reply_to_a_later_one_is_lost() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance slow = cluster.StartWithoutSweeps(network: network);
+            QueueRecipe fast = cluster.Start().Queues;
+            IReadOnlyList<string> ids = await PutAsync(fast, Message(0) with { Delay = s_hour }, Message(1) with { Delay = s_hour });
+            await PutAsync(slow.Queues, Message(2));
+            QueueTree tree = await TreeAsync(cluster);
+
+            // A conflict on message 0 splits the write, and an ACL rejects the deletion of message 1.
+            network.Latency = s_latency;
+            Task<long?> purge = slow.Queues.Messages.PurgeAsync("q", null, null, default);
+            await cluster.PassAsync(s_untilFirstWrite);
+            Assert.Equal(MessageChangeResult.Done, await fast.Messages.RemoveAsync("q", ids[0], isForced: false, null, default));
+            await cluster.Observer.AllowOnlyAsync(tree.Segment(QueueFolder.Delayed, new SegmentName(0, 0)), Permissions.Read);
+
+            // Message 2 takes one more attempt, because the instance does not know that the directory of deliveries exists.
+            var nodes = new QueueNodes(cluster.Observer, "q");
+            await Eventually.TrueAsync("message 2 is deleted", async () => await nodes.CountAsync(QueueFolder.Messages) == 1);
+            network.Cut();
+            network.Refuse(8 * s_second);
+
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() => purge);
         });
 
     private static (long, long, long, long) Counts(QueueState? queue) => (queue!.Ready, queue.Delayed, queue.Leased, queue.DeadLettered);

@@ -1,6 +1,7 @@
 using LockService.Recipes.Queues;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
+using LockService.Store;
 using Xunit;
 using static LockService.Recipes.Tests.Queues.QueueSteps;
 using static LockService.Recipes.Tests.Queues.TimedMessages;
@@ -37,5 +38,35 @@ public sealed class EnqueueBatcherTests
             await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => PutAsync(instance.Queues, batch)));
 
             Assert.InRange(network.LargestRequest, 1, maxWriteBytes);
+        });
+
+    [Fact]
+    public Task Enqueue_over_the_quota_is_rejected_and_not_starved_by_later_ones_while_instances_take_turns() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            network.Latency = TimeSpan.FromMilliseconds(20);
+            QueueRecipe[] instances =
+            [
+                .. Enumerable.Range(0, 3).Select(_ => cluster.Start(options => options with { ZooKeeperMegabytes = 1 }, network).Queues),
+            ];
+            await ConfigureAsync(instances[0], new QueueSettings());
+            bool isProducing = true;
+            Task producers = Task.WhenAll(instances.Concat(instances).Select(ProduceAsync));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
+
+            Exception? failure = await Record.ExceptionAsync(() => PutAsync(instances[0], new NewMessage(new byte[200_000])));
+            isProducing = false;
+
+            Assert.IsType<QuotaExceededException>(failure);
+            await producers;
+
+            async Task ProduceAsync(QueueRecipe queues)
+            {
+                while (isProducing)
+                {
+                    await PutAsync(queues, Message(1));
+                }
+            }
         });
 }
