@@ -3,6 +3,7 @@ using LockService.Recipes.Queues.Dequeueing;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
+using LockService.ZooKeeper;
 using Xunit;
 using static LockService.Recipes.Tests.Queues.QueueSteps;
 
@@ -236,14 +237,62 @@ public sealed class DequeueOrderTests
         {
             (QueueRecipe a, QueueRecipe b) = (cluster.Start().Queues, cluster.Start().Queues);
             await EnqueueAsync(a, Message(2));
-
-            // Advancing the tail stands in for thousands of acknowledged messages.
-            var tail = new TailRecord { Next = [.. Enumerable.Repeat(3L * SegmentName.Size, MessageName.Priorities)] };
-            await cluster.Observer.SetDataAsync((await TreeAsync(cluster)).Tail, tail.ToBytes(), -1);
+            await AdvanceTailAsync(cluster, segment: 3);
             await EnqueueAsync(a, Message(1, priority: 5), Message(3));
 
             Assert.Equal([1, 2, 3], await NumbersAsync(b));
         });
+
+    [Fact]
+    public Task Search_across_many_segments_lists_the_last_one_although_its_counts_show_no_ready_message() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            (QueueRecipe a, QueueRecipe b) = (cluster.Start().Queues, cluster.Start().Queues);
+            await ConfigureAsync(a, new QueueSettings());
+            await AdvanceTailAsync(cluster, segment: 3);
+            await EnqueueAsync(a, Message(0), Message(1));
+            MessageName leased = DeliveryId.Parse((await DequeueAsync(a)).LeaseId)!.Value.Message;
+
+            // A delivery without its message is what the counts show if a message is enqueued and leased between two of the reads.
+            await cluster.Observer.DeleteAsync((await TreeAsync(cluster)).Message(leased), -1);
+
+            Assert.Equal([1], await NumbersAsync(b));
+        });
+
+    [Fact]
+    public Task Released_message_that_blocks_its_group_is_delivered_although_its_segment_is_skipped() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            (QueueRecipe a, QueueRecipe b) = (cluster.Start().Queues, cluster.Start().Queues);
+            await EnqueueAsync(b, Message(1, "group"));
+            await AdvanceTailAsync(cluster, segment: 1);
+            Assert.Empty(await b.NackAsync("q", await LeaseAsync(a), null, default, outcome: DeliveryEnd.Released));
+
+            // The group has more messages of a higher priority than the cache holds, so its segment of priority 0 seems useless.
+            await EnqueueAsync(b, [.. Enumerable.Repeat(Message(2, "group", priority: 5), 100)]);
+            await EnqueueAsync(b, Message(2, "group", priority: 5), Message(0, priority: 3));
+            Assert.Equal([0], await NumbersAsync(a, max: 1));
+
+            // The index would find the message too, so suspend it with more events than it is worth.
+            QueueTree tree = await TreeAsync(cluster);
+            var events = new Transaction();
+            for (int i = 0; i < 1_200; i++)
+            {
+                events.SetData(tree.Keys, default, -1);
+            }
+
+            Assert.True((await cluster.Observer.CommitAsync(events)).Committed);
+            await cluster.PassAsync(TimeSpan.FromSeconds(1.5));
+
+            Assert.Equal([1], await NumbersAsync(a));
+        });
+
+    /// <summary>Makes every priority continue in the given segment, which stands in for thousands of acknowledged messages.</summary>
+    private static async Task AdvanceTailAsync(VirtualCluster cluster, long segment)
+    {
+        var tail = new TailRecord { Next = [.. Enumerable.Repeat(segment * SegmentName.Size, MessageName.Priorities)] };
+        await cluster.Observer.SetDataAsync((await TreeAsync(cluster)).Tail, tail.ToBytes(), -1);
+    }
 
     private static NewMessage Message(int number, string? group = null, int priority = 0) =>
         new(TestMessages.Bodies(number)[0]) { GroupId = group, Priority = priority };

@@ -9,6 +9,7 @@ using LockService.Recipes.Queues.Transitions;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Background;
+using LockService.Store.Sessions;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
@@ -189,6 +190,67 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
         Assert.NotNull(toLoad);
     }
 
+    [Fact]
+    public Task Window_offers_only_the_first_message_of_a_group_if_the_index_closes_between_two_loads() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
+            await PutAsync(instance.Queues, Grouped(priority: 5), Grouped(priority: 0));
+            (QueueStore store, TtlTimers ttls) = (instance.Get<QueueStore>(), instance.Get<TtlTimers>());
+            var indexWatcher = new QueueIndexWatcher(ttls, store, instance.Get<BackgroundWork>(), cluster.Clock);
+            var window = new ReadyWindow(new QueueTailCache("q", store), new QueueInbox(), indexWatcher, ttls, store);
+            ZooKeeperClient client = instance.Get<SessionManager>().Current;
+            Assert.True(await window.RefreshAsync(client, latest: true, default));
+            await indexWatcher.OpenAsync(client, window.Tail!, default);
+            window.PutBack(await TakeAsync(client, window, max: 1));
+
+            network.Cut();
+            await cluster.PassAsync(TimeSpan.FromSeconds(2));
+
+            Assert.Equal(5, Assert.Single(await TakeAsync(client, window, max: 2)).Name.Priority);
+        });
+
+    [Fact]
+    public async Task Higher_priority_does_not_displace_a_released_message_that_blocks_its_group()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        await PutAsync(instance.Queues, Grouped(priority: 0));
+        Assert.Empty(await instance.Queues.NackAsync("q", await LeaseAsync(instance.Queues), null, default, outcome: DeliveryEnd.Released));
+        await PutAsync(instance.Queues, Grouped(priority: 5));
+
+        ReadyWindow window = await OpenAsync(instance);
+
+        Assert.Equal(0, Assert.Single(await TakeAsync(instance.Sessions.Current, window, max: 1)).Name.Priority);
+    }
+
+    [Fact]
+    public Task Empty_dequeue_does_not_count_the_retries_of_many_emptied_segments_again() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
+            await ConfigureAsync(instance.Queues, new QueueSettings());
+            QueueTree tree = await TreeAsync(cluster);
+            for (int index = 0; index < 50; index++)
+            {
+                await cluster.Observer.CreateAsync(
+                    tree.Segment(QueueFolder.Retryable, new SegmentName(0, index)),
+                    default,
+                    CreateMode.Persistent
+                );
+            }
+
+            Assert.Empty(await NumbersAsync(instance.Queues));
+            long before = network.BytesSent;
+
+            Assert.Empty(await NumbersAsync(instance.Queues));
+
+            Assert.InRange(network.BytesSent - before, 1, 1_500);
+        });
+
+    private static NewMessage Grouped(int priority) => TimedMessages.Message(1) with { GroupId = "g", Priority = priority };
+
     private async Task<ReadyWindow> OpenAsync(TestInstance instance)
     {
         QueueStore store = instance.Get<QueueStore>();
@@ -199,14 +261,17 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
         return window;
     }
 
-    private static async Task<List<ReadyMessage>> TakeAsync(TestInstance instance, ReadyWindow window)
+    private static Task<List<ReadyMessage>> TakeAsync(TestInstance instance, ReadyWindow window) =>
+        TakeAsync(instance.Sessions.Current, window, max: 9);
+
+    private static async Task<List<ReadyMessage>> TakeAsync(ZooKeeperClient client, ReadyWindow window, int max)
     {
-        List<ReadyMessage> taken = window.Take(9, retriesFirst: false, out WindowGap? toLoad);
+        List<ReadyMessage> taken = window.Take(max, retriesFirst: false, out WindowGap? toLoad);
         while (toLoad is { } gap)
         {
             window.PutBack(taken);
-            Assert.True(await window.LoadAsync(instance.Sessions.Current, gap, default));
-            taken = window.Take(9, retriesFirst: false, out toLoad);
+            Assert.True(await window.LoadAsync(client, gap, default));
+            taken = window.Take(max, retriesFirst: false, out toLoad);
         }
 
         return taken;
