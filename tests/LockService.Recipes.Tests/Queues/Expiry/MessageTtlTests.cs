@@ -5,6 +5,7 @@ using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Documents;
 using LockService.Store.Instances;
+using LockService.Store.Sweeping;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
@@ -289,6 +290,31 @@ public sealed class MessageTtlTests
             await cluster.PassAsync(s_afterTtl);
 
             Assert.Equal([2], await NumbersAsync(queues));
+        });
+
+    [Fact]
+    [Trait("Category", "Integration")]
+    public Task Expired_message_beyond_100000_timers_is_hidden_and_left_to_the_sweep() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = StartWithClock(cluster);
+            await PutAsync(instance.Queues, Message(1) with { TimeToLive = TimeSpan.FromHours(1) });
+            QueueTree tree = await TreeAsync(cluster);
+            TtlTimers ttls = instance.Get<TtlTimers>();
+            for (long segment = 1; segment < 100_000; segment++)
+            {
+                ttls.Track(tree, new MessageName(0, segment * SegmentName.Size, ExpiresAt: ttls.Now + 3_600_000));
+            }
+
+            await PutAsync(instance.Queues, Message(2) with { TimeToLive = s_ttl, Priority = 1 });
+            await cluster.PassAsync(s_afterTtl);
+
+            var nodes = new QueueNodes(cluster.Observer, "q");
+            Assert.Equal([1], await NumbersAsync(instance.Queues));
+            Assert.Equal(2, await nodes.CountAsync(QueueFolder.Messages));
+            await instance.Get<SweepRunner>().RunAsync(default);
+            await cluster.PassAsync(s_late);
+            Assert.Equal(1, await nodes.CountAsync(QueueFolder.Messages));
         });
 
     /// <summary>

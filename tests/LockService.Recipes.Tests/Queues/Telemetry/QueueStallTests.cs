@@ -1,8 +1,10 @@
 using LockService.Recipes.Queues;
 using LockService.Recipes.Queues.Listing;
+using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Queues.Telemetry;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Documents;
+using LockService.Store.Sweeping;
 using Xunit;
 
 namespace LockService.Recipes.Tests.Queues.Telemetry;
@@ -140,6 +142,30 @@ public sealed class QueueStallTests
             await cluster.PassAsync(TimeSpan.FromMinutes(1.2));
 
             Assert.Equal((2, 1), await MinutesAsync(instance, "q"));
+        });
+
+    [Fact]
+    public Task Acknowledgements_of_deleted_queues_are_forgotten_after_one_sweep() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = QueueSteps.StartWithClock(cluster, network);
+            await SweepAsync();
+            long idleBytes = await SweepAsync();
+            for (int i = 0; i < 50; i++)
+            {
+                instance.Get<LastAckTracker>().Note(QueueTree.New("/lockservice", "deleted"));
+            }
+
+            Assert.InRange(await SweepAsync(), idleBytes + 2_000, long.MaxValue);
+            Assert.InRange(await SweepAsync(), 0, idleBytes + 1_000);
+
+            async Task<long> SweepAsync()
+            {
+                long before = network.BytesSent;
+                await instance.Get<SweepRunner>().RunAsync(default);
+                return network.BytesSent - before;
+            }
         });
 
     private static async Task<(int? Oldest, int WithoutProgress)> MinutesAsync(CoordinationInstance instance, string queue)
