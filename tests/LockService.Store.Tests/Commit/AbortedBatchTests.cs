@@ -78,6 +78,22 @@ public sealed class AbortedBatchTests
             Assert.Equal(ErrorCode.Ok, deleted.Error);
         });
 
+    [Fact]
+    public Task Creation_succeeds_if_the_creation_of_the_same_znode_in_its_batch_times_out() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
+            CommitPipelines pipelines = instance.Get<CommitPipelines>();
+            Assert.True((await pipelines.CommitAsync(TestWrites.Creation("/warm"), default)).Committed);
+
+            CommitResult created = await RunInOneBatchAsync(cluster, network, instance, CreateAsync, CreateAsync);
+
+            Assert.Equal(ErrorCode.Ok, created.Error);
+
+            Task<CommitResult> CreateAsync() => pipelines.CommitAsync(TestWrites.Creation("/a"), default);
+        });
+
     /// <summary>Batches two writes behind a stalled one, and delays the batch's reply past the first write's deadline of 2.5 s.</summary>
     private static async Task<T> RunInOneBatchAsync<T>(
         VirtualCluster cluster,

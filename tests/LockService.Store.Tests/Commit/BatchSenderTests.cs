@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using LockService.Recipes;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
@@ -5,6 +6,7 @@ using LockService.Store.Commit;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
+using static LockService.Store.Tests.Commit.TestWrites;
 
 namespace LockService.Store.Tests.Commit;
 
@@ -192,6 +194,93 @@ public sealed class BatchSenderTests(ZooKeeperFixture zookeeper, ITestOutputHelp
         Assert.Equal((false, 0, ErrorCode.BadVersion), (late.Committed, late.FailedIndex, late.Error));
         Assert.Null(await instance.Direct.ExistsAsync("/p/a"));
     }
+
+    [Fact]
+    public async Task Batch_with_two_lost_attempts_reports_only_the_writes_of_the_applied_attempt_as_committed()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        Task<CommitResult> first = await StallAsync(instance);
+        Task<CommitResult> conflicting = instance.CommitAsync(Creation("/first"));
+        Task<CommitResult> valid = instance.CommitAsync(Creation("/valid"));
+
+        // The first attempt is lost, the second fails on the conflict, and the third is applied but loses its reply.
+        Task faults = Task.WhenAll(
+            instance.Proxy.CutBeforeForwarding(RequestKind.Multi),
+            instance.Proxy.RewriteNextReply(reply => reply, RequestKind.Multi),
+            instance.Proxy.DropNextReply(RequestKind.Multi)
+        );
+        instance.Proxy.Resume();
+        await Eventually.CompletesAsync("the faults have struck", Task.WhenAll(first, faults));
+
+        Assert.Equal(ErrorCode.NodeExists, (await conflicting).Error);
+        Assert.Equal(ErrorCode.Ok, (await valid).Error);
+    }
+
+    [Fact]
+    public async Task Lost_batch_is_settled_although_a_quota_rejects_the_sequence_znode_of_a_resend()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        Assert.True((await instance.CommitAsync(Creation("/a"))).Committed);
+        Task lost = instance.Proxy.CutBeforeForwarding(RequestKind.Multi);
+        Task rejected = instance.Proxy.RewriteNextReply(FailFirstOperation, RequestKind.Multi);
+
+        // The write conflicts, so the resend whose reply is rewritten has really failed.
+        CommitResult result = await instance.CommitAsync(Creation("/a"));
+
+        Assert.Equal(ErrorCode.NodeExists, result.Error);
+        await Eventually.CompletesAsync("the faults have struck", Task.WhenAll(lost, rejected));
+
+        static byte[] FailFirstOperation(byte[] reply)
+        {
+            // The error is both the last field of the operation's header and the operation's result.
+            BinaryPrimitives.WriteInt32BigEndian(reply.AsSpan(21), (int)ErrorCode.QuotaExceeded);
+            BinaryPrimitives.WriteInt32BigEndian(reply.AsSpan(25), (int)ErrorCode.QuotaExceeded);
+            return reply;
+        }
+    }
+
+    /// <summary>A sequence znode is created empty, so a limit on bytes admits its creation and rejects its first write.</summary>
+    [Fact]
+    [Trait("Category", "Integration")]
+    public async Task Exhausted_byteHardLimit_rejects_a_new_batch_and_delays_a_lost_batch_until_it_is_lifted()
+    {
+        await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync(
+            new ZooKeeperServerOptions { SystemProperties = new Dictionary<string, string> { ["zookeeper.enforceQuota"] = "true" } }
+        );
+        await using TestInstance instance = await TestInstance.StartAsync(server, chroot: "");
+        await instance.Direct.CreateAsync("/lockservice/commit");
+        string statistics = await instance.Direct.EnableUsageStatisticsAsync("/lockservice");
+        string limits = statistics.Replace("stats", "limits", StringComparison.Ordinal);
+        await instance.Direct.SetDataAsync(limits, "count=-1,bytes=-1=;byteHardLimit=1"u8.ToArray(), -1);
+
+        var rejection = await Assert.ThrowsAsync<StoreUnavailableException>(() => instance.CommitAsync(Creation("/rejected")));
+        Assert.True(rejection.IsOverQuota);
+
+        int before = Multis(instance);
+        Task cut = instance.Proxy.CutBeforeForwarding(RequestKind.Multi);
+        Task<CommitResult> lost = instance.CommitAsync(Creation("/lost"));
+        await Eventually.CompletesAsync("the batch is lost", cut);
+        await Eventually.TrueAsync("a resend was rejected", () => lost.IsCompleted || Multis(instance) >= before + 3);
+        await instance.Direct.SetDataAsync(limits, "count=-1,bytes=-1"u8.ToArray(), -1);
+
+        Assert.True((await lost).Committed);
+        Assert.Null(await instance.Direct.ExistsAsync("/rejected"));
+        Assert.Single((await instance.Direct.GetChildrenAsync("/lockservice/commit"))!.Names);
+    }
+
+    [Fact]
+    public Task Bug_in_one_batch_gives_an_unknown_outcome_and_later_writes_commit() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            CommitPipelines pipelines = instance.Get<CommitPipelines>();
+            var faulty = new AtomicWrite("/") { OnCommit = _ => throw new InvalidOperationException("A bug.") };
+
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() => pipelines.CommitAsync(faulty.Check("/", -1), default));
+
+            Assert.Single(cluster.TakeBugs());
+            Assert.True((await pipelines.CommitAsync(Creation("/next"), default).WaitAsync(s_outage, cluster.Clock)).Committed);
+        });
 
     private async Task LoseRandomlyAsync(int losses)
     {

@@ -1,4 +1,6 @@
+using LockService.Recipes;
 using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
 using LockService.Store.Commit;
 using LockService.Testing;
 using LockService.ZooKeeper;
@@ -34,6 +36,7 @@ public sealed class CommitLogCacheLimiterTests(ZooKeeperFixture zookeeper) : ICl
 
     [Theory]
     [InlineData(1, 400, 600)]
+    [InlineData(1, 400, (1L << 32) + 1)]
     [InlineData(1, (1L << 32) + 1, 601)]
     public async Task Commits_of_another_pipeline_do_not_discount_a_cached_transaction(long otherZxid, long ownZxid, long otherNextZxid)
     {
@@ -50,4 +53,39 @@ public sealed class CommitLogCacheLimiterTests(ZooKeeperFixture zookeeper) : ICl
 
         Assert.Equal(500, instance.Proxy.Requests.Count(request => request.Kind == RequestKind.Sync) - before);
     }
+
+    [Theory]
+    [InlineData(1_499, true)]
+    [InlineData(1_500, false)]
+    public Task Transaction_counts_until_500_others_have_followed_it(long nextZxid, bool evicts) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            var cacheLimiter = new CommitLogCacheLimiter(() => 1_000);
+            await cacheLimiter.ReserveAsync(cluster.Observer, "/", 900, default);
+            cacheLimiter.RecordCommit("/", zxid: 1_000);
+            cacheLimiter.RecordCommit("/", nextZxid);
+
+            Task large = cacheLimiter.ReserveAsync(cluster.Observer, "/", 500, default);
+            Task small = cacheLimiter.ReserveAsync(cluster.Observer, "/", 50, default);
+
+            // The small transaction fits, but must wait too. The end of the eviction would otherwise discount it.
+            Assert.Equal((!evicts, !evicts), (large.IsCompleted, small.IsCompleted));
+            await Task.WhenAll(large, small);
+        });
+
+    [Fact]
+    public Task Instance_evicts_its_large_transactions_from_the_cache_of_a_small_ZooKeeper() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = cluster.Start(options => options with { ZooKeeperMegabytes = 32 });
+            CommitPipelines pipelines = instance.Get<CommitPipelines>();
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
+            await cluster.Observer.CreateAsync("/large");
+            AtomicWrite large = new AtomicWrite("/large") { IsExempt = true }.Touch("/large", new byte[900_000]);
+
+            CommitResult first = await pipelines.CommitAsync(large, default);
+            CommitResult second = await pipelines.CommitAsync(large, default);
+
+            Assert.InRange(second.Zxid - first.Zxid, 500, 600);
+        });
 }

@@ -1,4 +1,6 @@
+using LockService.Recipes;
 using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
 using LockService.Store.Commit;
 using LockService.Testing;
 using LockService.ZooKeeper;
@@ -82,17 +84,21 @@ public sealed class CommitPipelineTests(ZooKeeperFixture zookeeper) : IClassFixt
     }
 
     [Fact]
-    public async Task Two_thousand_concurrent_writes_are_all_committed()
+    public async Task Two_thousand_concurrent_writes_are_all_committed_in_batches_of_400()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        Task<CommitResult> first = await TestWrites.StallAsync(instance);
 
-        CommitResult[] results = await Task.WhenAll(
+        Task<CommitResult[]> writes = Task.WhenAll(
             Enumerable
                 .Range(0, 2_000)
                 .Select(i => instance.CommitAsync(new AtomicWrite($"{i}").Create($"/{i}", default, CreateMode.Persistent)))
         );
+        instance.Proxy.Resume();
+        CommitResult[] results = [await first, .. await writes];
 
         Assert.All(results, result => Assert.True(result.Committed));
+        Assert.Equal(400, results.CountBy(result => result.Zxid).Max(batch => batch.Value));
     }
 
     [Fact]
@@ -191,6 +197,61 @@ public sealed class CommitPipelineTests(ZooKeeperFixture zookeeper) : IClassFixt
         Assert.True((await write.Result).Committed);
         Assert.Equal((true, ErrorCode.Ok, 7), (part.IsDone, part.Rejection, part.Zxid));
     }
+
+    [Theory]
+    [InlineData(false, typeof(StoreUnavailableException))]
+    [InlineData(true, typeof(OutcomeUnknownException))]
+    public async Task Timeout_after_a_failed_attempt_means_not_applied_unless_an_earlier_attempt_was_lost(bool wasLost, Type failure)
+    {
+        var write = new PendingWrite(TestWrites.Creation("/a"), deadline: 1, submittedAt: 0);
+        var batch = new Batch([write]);
+        if (wasLost)
+        {
+            batch.MarkOutcomeUnknown(batch.NextAttempt("/sequence", expectedVersion: 0, number: 1)!);
+        }
+
+        Assert.NotNull(batch.NextAttempt("/sequence", expectedVersion: 0, number: 2));
+        batch.MarkNotApplied();
+        batch.FailOverdue(now: 1);
+
+        await Assert.ThrowsAsync(failure, () => write.Result);
+    }
+
+    [Fact]
+    public Task Large_writes_that_wait_together_are_split_into_batches_that_ZooKeeper_accepts() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            CommitPipelines pipelines = instance.Get<CommitPipelines>();
+            pipelines.SimulateHeavyLoad();
+            IEnumerable<AtomicWrite> writes = Enumerable
+                .Range(0, 4)
+                .Select(i => new AtomicWrite($"{i}").Create($"/{i}", new byte[400_000], CreateMode.Persistent));
+
+            CommitResult[] results = await Task.WhenAll(writes.Select(write => pipelines.CommitAsync(write, default)));
+
+            Assert.All(results, result => Assert.True(result.Committed));
+        });
+
+    [Fact]
+    public Task Late_commit_is_reported_neither_for_a_timely_commit_nor_for_a_late_conflict() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
+            CommitPipelines pipelines = instance.Get<CommitPipelines>();
+            List<CommitResult> late = [];
+            AtomicWrite write = new AtomicWrite("a") { OnLateCommit = late.Add }.Create("/a", default, CreateMode.Persistent);
+            Assert.True((await pipelines.CommitAsync(write, default)).Committed);
+
+            network.StallAtNext(RequestKind.Multi, TimeSpan.FromSeconds(0.5));
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() =>
+                pipelines.CommitAsync(write, Deadline.After(TimeSpan.FromSeconds(0.1), cluster.Clock), default)
+            );
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
+
+            Assert.Empty(late);
+        });
 
     private sealed class Touching : WriteAttachment;
 }

@@ -1,3 +1,4 @@
+using LockService.Recipes;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Commit;
@@ -153,6 +154,31 @@ public sealed class CommitPipelinesTests(ZooKeeperFixture zookeeper) : IClassFix
             var failure = await Assert.ThrowsAsync<StoreUnavailableException>(() => pipelines.CommitAsync(write, deadline, default));
 
             Assert.Contains("ZooKeeper is responding slowly", failure.Message, StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public Task Writes_that_time_out_in_a_stalled_pipeline_free_their_capacity() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
+            CommitPipelines pipelines = instance.Get<CommitPipelines>();
+            pipelines.SimulateHeavyLoad();
+            Assert.True((await pipelines.CommitAsync(Creation("/large"), default)).Committed);
+            network.Stall(TimeSpan.FromSeconds(1));
+            Task<CommitResult> stalled = pipelines.CommitAsync(Check(), default);
+            await cluster.PassAsync(TimeSpan.FromSeconds(0.1));
+
+            // 74 of these writes fill the queue.
+            AtomicWrite large = new AtomicWrite("/large") { IsExempt = true }.Touch("/large", new byte[900_000]);
+            var deadline = Deadline.After(TimeSpan.FromSeconds(0.1), cluster.Clock);
+            Task waiting = Task.WhenAll(Enumerable.Range(0, 74).Select(_ => pipelines.CommitAsync(large, deadline, default)));
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => pipelines.CommitAsync(large, default));
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => waiting);
+
+            Assert.False(stalled.IsCompleted);
+            Assert.True((await pipelines.CommitAsync(large, default)).Committed);
+            Assert.Equal(1, (await cluster.Observer.ExistsAsync("/large"))?.Version);
         });
 
     private static AtomicWrite Check() => new AtomicWrite("/").Check("/", -1);
