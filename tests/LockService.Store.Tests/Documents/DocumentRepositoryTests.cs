@@ -3,11 +3,13 @@ using LockService.Recipes.Counters;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Batching;
 using LockService.Store.Documents;
+using LockService.Store.Feeds;
+using LockService.Store.Instances;
 using Xunit;
 
 namespace LockService.Store.Tests.Documents;
 
-/// <summary>Tests that <see cref="DocumentRepository{T, TOutcome}"/> bounds the number of writers that it holds in memory.</summary>
+/// <summary>Tests how <see cref="DocumentRepository{T, TOutcome}"/> bounds its writers in memory, and waits for a change.</summary>
 public sealed class DocumentRepositoryTests
 {
     private static readonly TimeSpan s_moment = TimeSpan.FromMilliseconds(100);
@@ -46,5 +48,28 @@ public sealed class DocumentRepositoryTests
                 IncrementResult result = await counters.IncrementAsync(name, new IncrementOptions(), default);
                 return (result.Value, network.Requests - before);
             }
+        });
+
+    [Fact]
+    public Task Wait_for_a_change_skips_the_states_that_its_caller_does_not_want() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            var counters = instance.Get<DocumentRepositories>().GetOrAdd(CounterFormat.Create(instance.Get<SharedClock>()));
+            var waiting = counters.WaitForChangeAsync(
+                instance.Get<FeedRegistry<DocumentEvent>>(),
+                "c",
+                after: 0,
+                counter => counter.Content?.Value == 2,
+                default
+            );
+
+            for (int i = 0; i < 2; i++)
+            {
+                await instance.Counters.IncrementAsync("c", new IncrementOptions(), default);
+                await cluster.PassAsync(s_moment);
+            }
+
+            Assert.Equal(2, (await waiting).Content?.Value);
         });
 }

@@ -6,7 +6,10 @@ using LockService.Recipes.Testing;
 using LockService.Simulation;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Documents;
+using LockService.Store.Requests;
+using LockService.Store.Tests.Idempotency;
 using LockService.Testing;
+using LockService.ZooKeeper;
 using Xunit;
 
 namespace LockService.Store.Tests.Documents;
@@ -112,6 +115,44 @@ public sealed class DocumentWriterTests
             }
 
             Assert.Equal(new IncrementResult(8, 8, false), await bounded);
+        });
+
+    [Fact]
+    public Task One_write_creates_at_most_150_idempotency_records() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            await KeyedIncrements.IncrementAsync(instance, "warm-up");
+            KeyedRequest[] keys = [.. Enumerable.Range(0, 200).Select(i => KeyedIncrements.Key($"{i}"))];
+
+            await Task.WhenAll(keys.Select(key => instance.Counters.IncrementAsync("c", new IncrementOptions { Key = key }, default)));
+
+            Stat?[] records = await Task.WhenAll(
+                keys.Select(key => cluster.Observer.ExistsAsync($"/lockservice/idempotency/{key.Shard}/{key.Digest}"))
+            );
+            Assert.Equal(150, records.CountBy(record => record!.Value.CreatedZxid).Max(write => write.Value));
+        });
+
+    [Fact]
+    public Task Increment_that_arrives_during_an_outage_does_not_revive_a_cached_counter_that_has_expired() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance other = cluster.Start();
+            await other.Counters.SetAsync("c", 5, StateCondition.None, null, default, ttl: TimeSpan.FromSeconds(5));
+            VirtualNetwork network = cluster.NewNetwork();
+            CoordinationInstance instance = cluster.Start(
+                options => options with { SessionTimeout = TimeSpan.FromSeconds(30), StoreDeadline = TimeSpan.FromSeconds(10) },
+                network
+            );
+            Assert.Equal(6, (await IncrementAsync(instance)).Value);
+
+            network.Refuse(TimeSpan.FromSeconds(9));
+            network.Cut();
+            await cluster.PassAsync(TimeSpan.FromSeconds(8.5));
+
+            // Unlike a read, a list does not store the expiry, so the cached version stays valid.
+            Assert.Empty((await other.Counters.ListAsync("", "", 10, default)).Items);
+            Assert.Equal(1, (await IncrementAsync(instance)).Value);
         });
 
     private static Task<IncrementResult> IncrementAsync(CoordinationInstance instance, long max = long.MaxValue) =>

@@ -9,6 +9,7 @@ using LockService.Store.Documents;
 using LockService.Store.Requests;
 using LockService.Store.Sessions;
 using LockService.Store.Sweeping;
+using LockService.Testing;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
 using Xunit;
@@ -63,6 +64,39 @@ public sealed class UnreadableResourceTests
 
             Assert.Single(log.GetSnapshot(), line => line.Message.Contains(path, StringComparison.Ordinal));
             Assert.True((await cluster.Observer.GetDataAsync(path))!.Data.IsEmpty);
+        });
+
+    [Fact]
+    public Task Counter_that_is_repaired_during_its_removal_is_removed_with_an_idempotency_record() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
+            string path = await StoreAsync(cluster, instance, "counters", "garbage");
+            network.StallAtNext(RequestKind.MultiRead, TimeSpan.FromSeconds(0.2));
+            Task<RemoveResult> removal = RemoveWithKeyAsync();
+            await cluster.PassAsync(TimeSpan.FromSeconds(0.1));
+            await cluster.Observer.SetDataAsync(path, "1"u8.ToArray(), -1);
+
+            Assert.Equal(RemoveResult.Removed, await removal);
+            Assert.Null(await instance.Counters.GetAsync("bad", default));
+            Assert.Equal(RemoveResult.Removed, await RemoveWithKeyAsync());
+
+            Task<RemoveResult> RemoveWithKeyAsync() =>
+                instance.Counters.RemoveAsync("bad", StateCondition.None, TestKeys.Request("k"), default);
+        });
+
+    [Fact]
+    public Task Conditional_removal_does_not_discard_unreadable_data() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            await StoreAsync(cluster, instance, "counters", "garbage");
+
+            foreach (StateCondition condition in (StateCondition[])[new(Exists: false), new(Versions: [1])])
+            {
+                await Assert.ThrowsAsync<UnreadableDataException>(() => instance.Counters.RemoveAsync("bad", condition, null, default));
+            }
         });
 
     /// <summary>
