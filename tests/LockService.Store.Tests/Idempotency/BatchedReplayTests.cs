@@ -7,6 +7,7 @@ using LockService.Simulation.Scenarios;
 using LockService.Store.Documents;
 using LockService.Store.Idempotency;
 using LockService.Store.Requests;
+using LockService.Testing;
 using Xunit;
 
 namespace LockService.Store.Tests.Idempotency;
@@ -105,6 +106,39 @@ public sealed class BatchedReplayTests
             Assert.Equal("replayed", result);
 
             static Task<string?> WaitForeverAsync(CancellationToken stop) => new TaskCompletionSource<string?>().Task.WaitAsync(stop);
+        });
+
+    [Fact]
+    public Task Connection_loss_during_the_search_for_other_retries_fails_no_request() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
+            await using CoordinationInstance other = cluster.StartWithoutSweeps();
+            await KeyedIncrements.IncrementAsync(instance, "warm-up");
+            await KeyedIncrements.IncrementAsync(other, "applied");
+            await KeyedIncrements.IncrementAsync(instance, "cached");
+            network.CutBeforeForwarding(RequestKind.Exists);
+
+            // The first request keeps the writer busy, so that the other two share a write.
+            string[] keys = ["first", "applied", "new"];
+            long[] values = await Task.WhenAll(keys.Select(key => KeyedIncrements.IncrementAsync(instance, key)));
+
+            Assert.Equal([4, 2, 5], values);
+        });
+
+    [Fact]
+    public Task Dequeue_that_reuses_a_key_for_a_different_request_is_rejected_without_waiting() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance[] instances = cluster.StartDistant(2, latencyMs: 2);
+            TimeSpan minute = TimeSpan.FromMinutes(1);
+            await instances[0].Queues.EnqueueAsync("q", s_message, null, default);
+            Assert.Single(await instances[0].Queues.DequeueAsync("q", 1, minute, minute, Key("k"), default));
+
+            Task reuse = instances[1].Queues.DequeueAsync("q", 2, minute, minute, TestKeys.Request("k", "different"), default);
+
+            await Assert.ThrowsAsync<IdempotencyMismatchException>(() => reuse.WaitAsync(minute / 2, cluster.Clock));
         });
 
     private static KeyedRequest Key(string key) => TestKeys.Request(key);

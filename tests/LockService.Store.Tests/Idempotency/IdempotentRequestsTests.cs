@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using LockService.Recipes;
 using LockService.Recipes.Counters;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
@@ -188,6 +189,7 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
         await DeleteTreeAsync(instance.Direct, "/lockservice/idempotency");
 
         Assert.Equal(2, (await IncrementAsync(instance, Request("k"))).Value);
+        Assert.Equal("2", await instance.TextAsync(Path));
         Assert.Equal(2, (await IncrementAsync(instance, Request("k"))).Value);
     }
 
@@ -208,6 +210,111 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
 
         Assert.Equal((ErrorCode.NodeExists, 2), (results[1].Error, results[1].FailedIndex));
         Assert.Equal("5", await one.TextAsync("/c"));
+    }
+
+    [Fact]
+    public Task Request_beyond_20000_in_flight_is_rejected_and_can_be_retried_later() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            IdempotentRequests requests = instance.Get<IdempotentRequests>();
+            Assert.Equal(1, await KeyedIncrements.IncrementAsync(instance, "first"));
+            var finish = new TaskCompletionSource();
+
+            // Create the shards first. Otherwise each request of the burst would try to create its own.
+            Deadline deadline = instance.Get<CommitPipelines>().NewDeadline();
+            await Task.WhenAll(
+                Enumerable.Range(0, 256).Select(i => requests.EnsureShardAsync($"/lockservice/idempotency/{i:x2}", deadline))
+            );
+            Task inFlight = Task.WhenAll(
+                Enumerable
+                    .Range(0, 20_000)
+                    .Select(i => requests.RunAsync(KeyedIncrements.Key($"{i}").AsSingleWrite(), WaitAsync, _ => false))
+            );
+
+            await Assert.ThrowsAsync<StoreUnavailableException>(() => KeyedIncrements.IncrementAsync(instance, "k"));
+            finish.SetResult();
+            await inFlight;
+            Assert.Equal(2, await KeyedIncrements.IncrementAsync(instance, "k"));
+
+            async Task<bool> WaitAsync(IdempotencyRecord? record, Deadline _)
+            {
+                await finish.Task;
+                record!.MarkCreated(zxid: 1);
+                return true;
+            }
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Request_whose_last_step_is_rejected_replays_a_duplicate_that_has_finished_meanwhile(bool throws) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            await using CoordinationInstance other = cluster.StartWithoutSweeps();
+            IdempotentRequests requests = instance.Get<IdempotentRequests>();
+
+            Assert.Equal("replayed", await requests.RunAsync(KeyedIncrements.Key("k"), AttemptAsync, _ => "replayed"));
+
+            async Task<string> AttemptAsync(IdempotencyRecord? record, Deadline deadline)
+            {
+                Assert.True(await CommitFirstStepAsync(instance, record!));
+                Assert.Equal(1, await KeyedIncrements.IncrementAsync(other, "k"));
+                return throws ? throw QuotaExceededException.DiskFull(TimeSpan.Zero, null) : "rejected";
+            }
+        });
+
+    [Fact]
+    public Task Request_whose_first_step_fails_on_a_deleted_shard_is_executed_again() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            IdempotentRequests requests = instance.Get<IdempotentRequests>();
+            Assert.Equal(1, await KeyedIncrements.IncrementAsync(instance, "k"));
+            await DeleteTreeAsync(cluster.Observer, "/lockservice/idempotency");
+
+            Assert.True(
+                await requests.RunAsync(KeyedIncrements.Key("k"), (record, _) => CommitFirstStepAsync(instance, record!), _ => false)
+            );
+        });
+
+    [Fact]
+    public Task Wait_that_was_cancelled_for_a_record_starts_again_if_the_record_expires_before_its_replay() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            await using CoordinationInstance other = cluster.StartWithoutSweeps();
+            IdempotentRequests requests = instance.Get<IdempotentRequests>();
+            Assert.Equal(1, await KeyedIncrements.IncrementAsync(other, "k"));
+
+            Assert.Equal("waited", await requests.RunAsync(KeyedIncrements.Key("k").AsSingleWrite(), AttemptAsync, _ => "replayed"));
+
+            async Task<string> AttemptAsync(IdempotencyRecord? record, Deadline deadline)
+            {
+                string result = await requests.WaitUnlessRecordedAsync(record!, WaitAsync, deadline, default);
+                if (record!.WasFound)
+                {
+                    await cluster.Observer.DeleteAsync(record.Path);
+                }
+
+                return result;
+            }
+
+            async Task<string> WaitAsync(CancellationToken stop)
+            {
+                await Task.Delay(TimeSpan.FromSeconds(1), cluster.Clock, stop);
+                return "waited";
+            }
+        });
+
+    /// <summary>Commits the first of a request's several writes, which only checks that the record does not exist.</summary>
+    private static async Task<bool> CommitFirstStepAsync(CoordinationInstance instance, IdempotencyRecord record)
+    {
+        var write = new AtomicWrite(Path);
+        record.IsProvisional = true;
+        record.AddTo(write, "true"u8);
+        return (await instance.Get<CommitPipelines>().CommitAsync(write, default)).Committed;
     }
 
     private static Task<IncrementResult> IncrementAsync(TestInstance instance, KeyedRequest? request, long max = long.MaxValue) =>

@@ -255,6 +255,28 @@ public sealed class RecordSweeperTests
             Assert.Equal((0, 0), await TotalsAsync(cluster));
         });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Record_or_shard_that_an_ACL_hides_does_not_stop_the_expiry_of_other_records(bool hidesShard) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            var clock = new FakeTimeProvider();
+            await using RecordSweeper sweeper = NewSweeper(instance, clock);
+            await IncrementAsync(instance, "hidden");
+            await IncrementAsync(instance, "k");
+            KeyedRequest key = Key("hidden");
+            string shard = $"{Records}/{key.Shard}";
+            await cluster.Observer.AllowOnlyAsync(hidesShard ? shard : $"{shard}/{key.Digest}", Permissions.None);
+
+            await sweeper.SweepAsync(default);
+            clock.Advance(s_retention + s_moment);
+            await sweeper.SweepAsync(default);
+
+            Assert.Equal(3, await IncrementAsync(instance, "k"));
+        });
+
     private static RecordSweeper NewSweeper(CoordinationInstance instance, TimeProvider clock) =>
         new(
             instance.Get<StoreClient>(),
