@@ -108,8 +108,10 @@ public sealed class BatchedReplayTests
             static Task<string?> WaitForeverAsync(CancellationToken stop) => new TaskCompletionSource<string?>().Task.WaitAsync(stop);
         });
 
-    [Fact]
-    public Task Connection_loss_during_the_search_for_other_retries_fails_no_request() =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task New_request_behind_a_retry_is_applied_even_if_the_lookup_of_its_record_is_lost(bool isLost) =>
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
@@ -118,13 +120,17 @@ public sealed class BatchedReplayTests
             await KeyedIncrements.IncrementAsync(instance, "warm-up");
             await KeyedIncrements.IncrementAsync(other, "applied");
             await KeyedIncrements.IncrementAsync(instance, "cached");
-            network.CutBeforeForwarding(RequestKind.Exists);
+            if (isLost)
+            {
+                network.CutBeforeForwarding(RequestKind.Exists);
+            }
 
             // The first request keeps the writer busy, so that the other two share a write.
             string[] keys = ["first", "applied", "new"];
             long[] values = await Task.WhenAll(keys.Select(key => KeyedIncrements.IncrementAsync(instance, key)));
 
             Assert.Equal([4, 2, 5], values);
+            Assert.Equal(5, (await other.Counters.GetAsync("c", default))?.Value);
         });
 
     [Fact]
