@@ -25,10 +25,11 @@ public sealed class HealthCommandTests
         );
         await service.ReadyAsync();
 
+        // The command always connects to the instance, which would also serve a request that is meant for an HTTP proxy.
         Assert.Equal(
             new(0, "", ""),
             await ServiceCommand.RunAsync(
-                [$"ASPNETCORE_URLS=http://0.0.0.0:{service.Address.Port}", "http_proxy=http://127.0.0.1:1", "no_proxy=", "NO_PROXY="],
+                [$"ASPNETCORE_URLS=http://0.0.0.0:{service.Address.Port}", "http_proxy=socks5://127.0.0.1:1", "no_proxy=", "NO_PROXY="],
                 "health"
             )
         );
