@@ -109,9 +109,10 @@ internal sealed class LeaseFeed<TEvent>(
                     Publish(LeaseEventType.Renewed, _known[name]);
                     break;
                 case WatchEventType.NodeDeleted when node is null:
+                    // A lease that ended before it could be read is not known, but its reason must be removed too.
+                    bool hasReason = _reasons.Remove(name, out LeaseEventType reasonOfEnd);
                     if (_known.Remove(name, out FeedEntry? gone))
                     {
-                        bool hasReason = _reasons.Remove(name, out LeaseEventType reasonOfEnd);
                         Publish(hasReason ? reasonOfEnd : LeaseEventType.Released, gone);
                     }
 
