@@ -277,6 +277,26 @@ public sealed class BridgedAcquirerTests
             await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 0);
         });
 
+    [Fact]
+    public Task Retry_that_times_out_behind_its_first_attempt_returns_the_lease_of_that_attempt() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            string holder = await EnterAsync(cluster, "report");
+            Task<AcquireResult> first = AcquireAtNewInstanceAsync();
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
+            Task<AcquireResult> retry = AcquireAtNewInstanceAsync();
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
+
+            await cluster.Observer.DeleteAsync(holder);
+
+            Assert.Equal((await TestInstances.GrantedAsync(first)).LeaseId, (await TestInstances.GrantedAsync(retry)).LeaseId);
+
+            Task<AcquireResult> AcquireAtNewInstanceAsync() =>
+                cluster
+                    .Start(Bridged)
+                    .Locks.AcquireAsync("report", s_try with { Wait = TimeSpan.FromSeconds(3), Key = TestKeys.Request("k") }, default);
+        });
+
     private static CoordinationOptions Bridged(CoordinationOptions options) =>
         options.WithPreview(new() { Bridges = [new BridgeOptions("report*", BridgedRecipe.InterProcessReadWriteLock, Folder)] });
 

@@ -161,6 +161,8 @@ public sealed class BoundKeyTests
                 Enumerable.Range(0, 10).Select(_ => TestInstances.GrantedAsync(instance.Locks.AcquireAsync("lock", shared, default)))
             );
             await Task.WhenAll(grants.Select((grant, i) => BindAsync(instance, grant.LeaseId, $"lease-{i}", 100)));
+            Task<bool[]> outlivedKeys = Task.WhenAll(grants.Select(grant => OutlivesAKeyAsync(cluster, grant.LeaseId)));
+            await cluster.PassAsync(s_ttl / 10);
 
             await (
                 how switch
@@ -173,6 +175,9 @@ public sealed class BoundKeyTests
 
             Assert.Null(await cluster.Observer.ExistsAsync("/lockservice/locks/lock"));
             Assert.Empty((await cluster.Observer.GetChildrenAsync("/lockservice/bodies"))!.Names);
+
+            // Only a force-release must end all leases in one write, and deletes keys ahead of their leases to make that write fit.
+            Assert.Equal(how == "force", (await outlivedKeys).Contains(true));
         });
 
     [Theory]
@@ -199,6 +204,15 @@ public sealed class BoundKeyTests
 
     /// <summary>A key with a long znode name: each percent sign takes three bytes there.</summary>
     private static string KeyOf(string prefix, int number) => $"{prefix}-{number}{new string('%', 180)}";
+
+    /// <summary>Waits until a lease loses a binding, and returns whether the lease still exists then.</summary>
+    private static async Task<bool> OutlivesAKeyAsync(VirtualCluster cluster, string leaseId)
+    {
+        string lease = LeaseId.Parse("/lockservice", leaseId)!.Path;
+        using Watch watch = Assert.IsType<Watched<NodeChildren>>(await cluster.Observer.WatchChildrenAsync(lease)).Watch;
+        await watch.Changed;
+        return await cluster.Observer.ExistsAsync(lease) is not null;
+    }
 
     private static async Task BindAsync(CoordinationInstance instance, string leaseId, string prefix, int keys)
     {
