@@ -149,13 +149,17 @@ public sealed class RemainingTtlSaverTests
         });
 
     [Fact]
-    public Task At_most_1000_times_are_saved_and_older_message_leases_do_not_displace_them() =>
+    public Task At_most_1000_times_are_saved_and_expired_leases_or_older_message_leases_do_not_displace_them() =>
         Scenario.RunAsync(async cluster =>
         {
             await using CoordinationInstance instance = cluster.StartWithoutSweeps();
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_held, default));
             var table = instance.Get<LeaseExpiryTable>();
             table.TrackVersion("/message", 0, s_held.Ttl, ExpiryCategory.Message);
+
+            // Taking this lease from its schedule keeps it in the table after its TTL, as a backlog of expiries would.
+            table.TrackVersion("/expired", 0, TimeSpan.FromSeconds(1), ExpiryCategory.Resource);
+            Assert.Single(table.TakeDue(table.NextDue!.Value, maxBatchSize: 1));
             await cluster.PassAsync(TimeSpan.FromSeconds(1));
             for (int i = 0; i < 1_000; i++)
             {
@@ -167,6 +171,6 @@ public sealed class RemainingTtlSaverTests
 
             SavedLeaseTime[] saved = SavedLeaseTime.Parse(await cluster.Observer.GetDataAsync("/lockservice/lease-times"));
             Assert.Equal(1_000, saved.Length);
-            Assert.DoesNotContain(saved, time => time.Path == "/message");
+            Assert.DoesNotContain(saved, time => time.Path is "/message" or "/expired");
         });
 }

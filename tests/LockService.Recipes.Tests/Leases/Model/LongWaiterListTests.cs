@@ -1,5 +1,6 @@
 using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Semaphores;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
@@ -235,6 +236,57 @@ public sealed class LongWaiterListTests
             await cluster.PassAsync(10 * s_second);
 
             Assert.Null(await cluster.Observer.ExistsAsync("/lockservice/semaphores/s"));
+        });
+
+    [Fact]
+    [Trait("Category", "Integration")]
+    public Task Unused_semaphore_accepts_another_limit_while_its_empty_pages_are_still_being_deleted() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance dead = cluster.StartWithoutSweeps(
+                options => NetworkFaults.s_patient(options) with { PageEntries = 2 },
+                network
+            );
+            await using CoordinationInstance healthy = cluster.StartWithoutSweeps();
+            PermitOptions permit = Permit(0) with { Limit = 1, Key = null };
+            var held = Assert.IsType<PermitResult.Granted>(await healthy.Semaphores.AcquireAsync("s", permit, default));
+            _ = Enumerable.Range(0, 150).Select(_ => dead.Semaphores.AcquireAsync("s", permit, default)).ToList();
+            await cluster.PassAsync(s_second);
+            network.Stall(NetworkFaults.s_expired + s_second);
+            await cluster.PassAsync(NetworkFaults.s_expired);
+
+            // The release also removes all the dead waiters, which empties more pages than one write deletes.
+            Assert.True(await healthy.Semaphores.ReleaseAsync("s", held.Grant.LeaseId));
+
+            Assert.IsType<PermitResult.Granted>(await healthy.Semaphores.AcquireAsync("s", permit with { Limit = 2 }, default));
+        });
+
+    [Fact]
+    [Trait("Category", "Integration")]
+    public Task Waiter_does_not_keep_the_list_of_earlier_waiters_in_memory() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            await EnqueueAsync(cluster, instance, 1, default);
+            LeaseStore store = instance.Get<LeaseStore>();
+            var earlierWaiters = new WeakReference(null);
+            await store.ChangeAndGrantAsync(store.Of(LeaseKind.Lock)["l"], Observe, Deadline.After(s_second, cluster.Clock));
+
+            for (int i = 2; i < 5; i++)
+            {
+                _ = instance.Locks.AcquireAsync("l", Options(i), default);
+                await cluster.PassAsync(s_second / 10);
+            }
+
+            GC.Collect();
+            Assert.False(earlierWaiters.IsAlive);
+
+            LeaseDocument Observe(LeaseDocument document)
+            {
+                earlierWaiters.Target = document.Waiters;
+                return document.CopyAsChanged();
+            }
         });
 
     /// <summary>

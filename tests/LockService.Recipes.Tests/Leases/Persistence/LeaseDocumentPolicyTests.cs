@@ -188,4 +188,29 @@ public sealed class LeaseDocumentPolicyTests(ZooKeeperFixture zooKeeper) : IClas
             var rejection = await Assert.ThrowsAsync<QuotaExceededException>(() => instance.Locks.AcquireAsync("next", s_try, default));
             Assert.Equal("names of locks", rejection.What);
         });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Only_an_expiry_requests_a_turn_after_its_first_conflict(bool expires) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance stale = cluster.StartWithoutSweeps();
+            await using CoordinationInstance other = cluster.StartWithoutSweeps();
+            AcquireOptions shared = s_hourTry with { Mode = LockMode.Shared };
+            LeaseGrant held = await TestInstances.GrantedAsync(
+                stale.Locks.AcquireAsync("l", shared with { Ttl = TimeSpan.FromSeconds(1) }, default)
+            );
+            await TestInstances.GrantedAsync(other.Locks.AcquireAsync("l", shared, default));
+
+            if (!expires)
+            {
+                Assert.True(await stale.Locks.ReleaseAsync("l", held.LeaseId));
+            }
+
+            await cluster.Observer.WaitForHoldersAndWaitersAsync("l", 1);
+
+            // The first request for a turn creates this directory.
+            Assert.Equal(expires, await cluster.Observer.ExistsAsync("/lockservice/turns") is not null);
+        });
 }

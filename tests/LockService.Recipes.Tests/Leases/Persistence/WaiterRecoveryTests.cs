@@ -185,6 +185,19 @@ public sealed class WaiterRecoveryTests
             Assert.Null(await healthy.Semaphores.SetAsync("s", 5, outdated, TestKeys.Request("k"), default));
         });
 
+    [Fact]
+    public Task Recovery_of_a_lock_that_has_just_been_deleted_does_nothing() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            LeaseGrant held = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", s_try, default));
+            Assert.True(await instance.Locks.ReleaseAsync("l", held.LeaseId));
+
+            await instance.Get<WaiterRecovery>().RecoverAsync(LeaseResource.At("/lockservice/locks/l"));
+
+            Assert.Null(await cluster.Observer.ExistsAsync("/lockservice/locks/l"));
+        });
+
     /// <summary>
     /// Queues many readers, then releases the lock through an instance that dies after its first write. One write grants at most
     /// <c>LeaseDocument.MaxGrants</c> leases, so the remaining readers are left waiting.

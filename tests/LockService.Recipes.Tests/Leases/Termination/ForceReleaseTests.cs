@@ -46,6 +46,7 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         await Eventually.CompletesAsync("the lock is revoked", revoked);
 
         Assert.NotNull(await locks.RenewAsync("report", grant.LeaseId, null, default));
+        Assert.Empty(breaking.LockLog.GetSnapshot());
     }
 
     [Fact]
@@ -231,6 +232,22 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         );
         Assert.DoesNotContain('\n', record.Message);
         Assert.DoesNotContain(held.LeaseId[..20], record.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Force_release_logs_20_holders_and_the_number_of_the_others()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zooKeeper);
+        AcquireOptions shared = s_hourTry with { Mode = LockMode.Shared };
+        await Task.WhenAll(
+            Enumerable.Range(0, 22).Select(_ => TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", shared, default)))
+        );
+
+        await instance.Locks.ForceReleaseAsync("report", s_break);
+
+        string message = Assert.Single(instance.LockLog.GetSnapshot()).Message;
+        Assert.Equal(20, message.AsSpan().Count("'me'"));
+        Assert.EndsWith(" and 2 more", message, StringComparison.Ordinal);
     }
 
     [Fact]

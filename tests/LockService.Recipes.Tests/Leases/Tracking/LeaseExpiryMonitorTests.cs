@@ -173,6 +173,13 @@ public sealed class LeaseExpiryMonitorTests
             }
 
             await cluster.PassAsync(1.1 * ttl);
+
+            // Only a request that has not waited is delayed for an overdue lease.
+            TimeSpan queued = cluster.Now;
+            AcquireOptions brief = s_try with { Wait = TimeSpan.FromMilliseconds(200) };
+            Assert.IsType<AcquireResult.Held>(await reading.Locks.AcquireAsync("report", brief, default));
+            cluster.AssertTook(queued, brief.Wait);
+
             Assert.Single((await reading.Locks.GetAsync("report", default)).Holders);
             int requests = network.Requests;
             await cluster.PassAsync(TimeSpan.FromSeconds(2));
@@ -181,5 +188,21 @@ public sealed class LeaseExpiryMonitorTests
             Assert.Single((await reading.Locks.GetAsync("report", default)).Holders);
             cluster.AssertTook(sent, TimeSpan.Zero);
             Assert.InRange(network.Requests - requests, 1, 20);
+        });
+
+    [Fact]
+    public Task Read_that_races_with_the_expiry_of_an_overdue_lease_reports_no_holder() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
+            var ttl = TimeSpan.FromSeconds(2);
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_try with { Ttl = ttl }, default));
+            network.Latency = TimeSpan.FromMilliseconds(50);
+
+            // The read still finds the lease, but the expiry commits before the instance can watch the lease's znode.
+            await cluster.PassAsync(ttl - network.Latency);
+
+            Assert.Empty((await instance.Locks.GetAsync("report", default)).Holders);
         });
 }

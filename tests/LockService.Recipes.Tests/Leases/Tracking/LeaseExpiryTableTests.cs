@@ -155,4 +155,24 @@ public sealed class LeaseExpiryTableTests
                 table.TakeDue(now: long.MaxValue, maxBatchSize: 2).SelectMany(batch => batch).Select(lease => lease.Path)
             );
         });
+
+    [Fact]
+    [Trait("Category", "Integration")]
+    public Task Search_for_due_leases_releases_the_table_after_10000_renewed_leases() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            var table = instance.Get<LeaseExpiryTable>();
+            for (int i = 0; i < 10_000; i++)
+            {
+                table.TrackVersion($"/renewed-{i}", 0, s_second, ExpiryCategory.Resource);
+                table.TrackVersion($"/renewed-{i}", 1, 60 * s_second, ExpiryCategory.Resource);
+            }
+
+            table.TrackVersion("/due", 0, 2 * s_second, ExpiryCategory.Resource);
+            long later = cluster.Clock.GetTimestamp() + (3 * cluster.Clock.TimestampFrequency);
+
+            Assert.Empty(table.TakeDue(later, maxBatchSize: 1));
+            Assert.Equal("/due", Assert.Single(Assert.Single(table.TakeDue(later, maxBatchSize: 1))).Path);
+        });
 }

@@ -1,5 +1,7 @@
 using LockService.Recipes.Elections;
 using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Model;
+using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Leases.Tracking;
 using LockService.Recipes.Preview.Groups;
 using LockService.Recipes.Preview.Once;
@@ -133,6 +135,29 @@ public sealed class MassExpiryTests
             await cluster.PassAsync((outageSeconds + 3) * s_second);
 
             Assert.NotNull(await instance.Locks.RenewAsync("last", last.LeaseId, null, default));
+        });
+
+    [Fact]
+    public Task Read_watches_at_most_100_overdue_leases() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            AcquireOptions shared = s_dead with { Mode = LockMode.Shared, Ttl = s_second };
+            await Task.WhenAll(
+                Enumerable.Range(0, 101).Select(_ => TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", shared, default)))
+            );
+
+            // Hold back the expiries.
+            using (instance.Get<LeaseStore>().Of(LeaseKind.Lock).Documents.Enlist("l").RequestExclusiveAccess())
+            {
+                await cluster.PassAsync(1.1 * shared.Ttl);
+                int watches = cluster.WatchCount;
+                Task reading = instance.Locks.GetAsync("l", default);
+                await cluster.PassAsync(s_second / 10);
+
+                Assert.Equal(100, cluster.WatchCount - watches);
+                await reading;
+            }
         });
 
     private static Task DrainAsync(int leases) =>

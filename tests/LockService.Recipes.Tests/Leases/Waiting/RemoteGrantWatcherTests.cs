@@ -3,6 +3,7 @@ using LockService.Recipes.Leases.Waiting;
 using LockService.Recipes.Locks;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
+using LockService.Store;
 using Xunit;
 using static LockService.Recipes.Tests.Leases.LockRequests;
 using static LockService.Recipes.Tests.Leases.NetworkFaults;
@@ -86,5 +87,50 @@ public sealed class RemoteGrantWatcherTests
             Assert.True(await other.Locks.ReleaseAsync("l", held.LeaseId));
 
             await TestInstances.GrantedAsync(waiting);
+        });
+
+    [Fact]
+    public Task Paused_waiter_keeps_its_position_for_the_whole_retry_window_after_its_instance_opens_a_new_session() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            var second = TimeSpan.FromSeconds(1);
+            LockRecipe other = cluster.Start().Locks;
+            await TestInstances.GrantedAsync(other.AcquireAsync("l", s_hourTry, default));
+            VirtualNetwork network = cluster.NewNetwork();
+            Task<AcquireResult> first = cluster.Start(s_patient, network).Locks.AcquireAsync("l", Keyed(), default);
+            await cluster.PassAsync(second);
+            _ = other.AcquireAsync("l", s_bobWait, default);
+            await cluster.PassAsync(second);
+
+            // The other instance removes the old session's waiters 10 s after that session has expired, which is before this retry.
+            Disconnect(network, 8 * second);
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() => first);
+            await cluster.PassAsync(9 * second);
+            _ = other.AcquireAsync("l", Keyed(), default);
+            await cluster.PassAsync(second);
+
+            Assert.Equal(["ann", "bob"], (await other.GetAsync("l", default)).Waiters.Select(waiter => waiter.Owner));
+        });
+
+    [Fact]
+    public Task Instance_stops_reading_an_unreadable_lock_when_its_waiter_has_left() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            var wait = TimeSpan.FromSeconds(2);
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", s_hourTry, default));
+            Task<AcquireResult> waiting = instance.Locks.AcquireAsync("l", s_try with { Wait = wait }, default);
+            await cluster.PassAsync(0.6 * wait);
+            await cluster.Observer.SetDataAsync("/lockservice/locks/l", "nonsense"u8.ToArray(), -1);
+
+            // After the reconnect, the instance keeps trying to read the lock for a grant that it may have missed.
+            network.Cut();
+            await Assert.ThrowsAsync<UnreadableDataException>(() => waiting);
+            await cluster.PassAsync(wait);
+            int requests = network.Requests;
+            await cluster.PassAsync(wait);
+
+            Assert.InRange(network.Requests - requests, 0, 10);
         });
 }
