@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Reflection;
 using System.Text;
 using LockService.Recipes.Queues;
 using LockService.Recipes.Queues.Cleanup;
@@ -18,7 +17,6 @@ namespace LockService.Recipes.Tests.Queues.Cleanup;
 /// <summary>Tests that <see cref="QueueSweep"/> removes expired messages and deleted queues, and keeps the queues that exist.</summary>
 public sealed class QueueSweepTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
-    private static readonly Assembly[] s_others = [typeof(QueueSweepTests).Assembly, typeof(VirtualCluster).Assembly];
     private static readonly TimeSpan s_lease = TimeSpan.FromSeconds(60);
 
     [Fact]
@@ -29,12 +27,12 @@ public sealed class QueueSweepTests(ZooKeeperFixture zookeeper) : IClassFixture<
             await instance.Queues.EnqueueAsync("q", [new NewMessage("{}"u8.ToArray())], null, default);
             string incarnation = Encoding.ASCII.GetString((await cluster.Observer.GetDataAsync("/lockservice/queues/q"))!.Data.Span);
             await cluster.PassAsync(TimeSpan.FromMinutes(1.1));
-            Assert.Contains(incarnation, StringsIn(instance));
+            Assert.Contains(incarnation, Reachable.From<string>(instance));
 
             Assert.Equal(RemoveResult.Removed, await instance.Queues.RemoveAsync("q", StateCondition.None, null, default));
             await cluster.PassAsync(TimeSpan.FromMinutes(2.1));
 
-            Assert.DoesNotContain(incarnation, StringsIn(instance));
+            Assert.DoesNotContain(incarnation, Reachable.From<string>(instance));
         });
 
     [Fact]
@@ -93,51 +91,4 @@ public sealed class QueueSweepTests(ZooKeeperFixture zookeeper) : IClassFixture<
 
                 Assert.Null(await Record.ExceptionAsync(() => sweep));
             }));
-
-    /// <summary>All strings that are reachable from an object.</summary>
-    private static HashSet<string> StringsIn(object root)
-    {
-        var seen = new HashSet<object>(ReferenceEqualityComparer.Instance);
-        var left = new Stack<object>([root]);
-        while (left.TryPop(out object? next))
-        {
-            // Skip the test's own objects: through the virtual clock they lead to the server, which holds every path.
-            if (
-                next is Pointer or MemberInfo or Module or Assembly or Thread
-                || s_others.Contains(next.GetType().Assembly)
-                || !seen.Add(next)
-                || next is string
-            )
-            {
-                continue;
-            }
-
-            IEnumerable<object?> parts = next is Array array
-                ? array.GetType().GetElementType()!.IsPrimitive
-                    ? []
-                    : array.Cast<object?>()
-                : FieldsOf(next.GetType()).Select(field => field.GetValue(next));
-            foreach (object part in parts.OfType<object>())
-            {
-                left.Push(part);
-            }
-        }
-
-        return [.. seen.OfType<string>()];
-    }
-
-    private static IEnumerable<FieldInfo> FieldsOf(Type? type)
-    {
-        for (; type is { IsPrimitive: false }; type = type.BaseType)
-        {
-            foreach (
-                FieldInfo field in type.GetFields(
-                    BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly
-                )
-            )
-            {
-                yield return field;
-            }
-        }
-    }
 }
