@@ -253,5 +253,50 @@ public sealed class CommitPipelineTests(ZooKeeperFixture zookeeper) : IClassFixt
             Assert.Empty(late);
         });
 
+    [Fact]
+    public Task Contended_write_that_fails_on_an_earlier_write_of_its_batch_is_submitted_again() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            CommitPipelines pipelines = instance.Get<CommitPipelines>();
+            pipelines.SimulateHeavyLoad();
+            AtomicWrite write = new AtomicWrite("a") { Reread = ["/a"] }.Create("/a", default, CreateMode.Persistent);
+            Assert.Equal(ErrorCode.BadVersion, (await pipelines.CommitAsync(new AtomicWrite("a").Check("/", 7), default)).Error);
+
+            CommitResult[] results = await Task.WhenAll(pipelines.CommitAsync(write, default), pipelines.CommitAsync(write, default));
+
+            Assert.Equal([ErrorCode.Ok, ErrorCode.NodeExists], results.Select(result => result.Error));
+        });
+
+    [Fact]
+    public async Task Conflict_is_reported_although_the_read_behind_the_write_is_lost()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        AtomicWrite write = new AtomicWrite("a") { Reread = ["/"] }.Check("/", 7);
+        Assert.Equal(ErrorCode.BadVersion, (await instance.CommitAsync(write)).Error);
+        Task lost = instance.Proxy.DropNextReply(RequestKind.MultiRead);
+
+        Assert.Equal(ErrorCode.BadVersion, (await instance.CommitAsync(write)).Error);
+
+        await Eventually.CompletesAsync("the read is lost", lost);
+    }
+
+    [Fact]
+    public Task Conflict_that_arrives_at_the_deadline_does_not_wait_for_the_read_behind_the_write() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
+            CommitPipelines pipelines = instance.Get<CommitPipelines>();
+            AtomicWrite write = new AtomicWrite("a") { Reread = ["/"] }.Check("/", 7);
+            Assert.Equal(ErrorCode.BadVersion, (await pipelines.CommitAsync(write, default)).Error);
+            Assert.NotNull((await pipelines.CommitAsync(write, default)).Reread);
+
+            // The deadline passes in flight, but the conflict arrives before the pipeline's next check of the deadlines.
+            CommitResult late = await pipelines.CommitAsync(write, Deadline.After(network.Latency, cluster.Clock), default);
+
+            Assert.Equal((ErrorCode.BadVersion, null), (late.Error, late.Reread));
+        });
+
     private sealed class Touching : WriteAttachment;
 }

@@ -181,6 +181,21 @@ public sealed class CommitPipelinesTests(ZooKeeperFixture zookeeper) : IClassFix
             Assert.Equal(1, (await cluster.Observer.ExistsAsync("/large"))?.Version);
         });
 
+    [Fact]
+    public async Task Large_write_is_not_sent_if_the_request_limit_cannot_be_measured_by_its_deadline()
+    {
+        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
+        Assert.True((await instance.CommitAsync(Creation("/warm"))).Committed);
+        AtomicWrite large = new AtomicWrite("/large").Create("/large", new byte[100_000], CreateMode.Persistent);
+        instance.Proxy.Stall(ProxyDirections.ToClient);
+        var deadline = Deadline.After(TimeSpan.FromMilliseconds(100), TimeProvider.System);
+
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => instance.Pipelines.CommitAsync(large, deadline, default));
+
+        instance.Proxy.Resume();
+        Assert.True((await instance.CommitAsync(large)).Committed);
+    }
+
     private static AtomicWrite Check() => new AtomicWrite("/").Check("/", -1);
 
     private static AtomicWrite Collision() => new AtomicWrite("/hot").SetData("/hot", default, 17);

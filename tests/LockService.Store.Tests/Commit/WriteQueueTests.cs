@@ -4,7 +4,7 @@ using static LockService.Store.Tests.Commit.TestWrites;
 
 namespace LockService.Store.Tests.Commit;
 
-/// <summary>Tests how <see cref="WriteQueue"/> skips cancelled writes, reports its load and closes.</summary>
+/// <summary>Tests how <see cref="WriteQueue"/> skips cancelled writes, limits its size, reports its load and closes.</summary>
 public sealed class WriteQueueTests
 {
     [Fact]
@@ -46,5 +46,18 @@ public sealed class WriteQueueTests
 
         await Assert.ThrowsAsync<StoreUnavailableException>(() => waiting.Result);
         Assert.False(queue.TryAdd(new PendingWrite(Creation("/y"), long.MaxValue, 0)));
+    }
+
+    [Theory]
+    [InlineData(2, 100)]
+    [InlineData(100, 2)]
+    public void Write_beyond_the_limit_on_writes_or_bytes_is_rejected(int maxWrites, int maxBytesInWrites)
+    {
+        AtomicWrite write = Creation("/x");
+        var queue = new WriteQueue(maxWrites, maxBytesInWrites * write.Bytes);
+
+        bool[] added = [.. Enumerable.Range(0, 3).Select(_ => queue.TryAdd(new PendingWrite(write, long.MaxValue, 0)))];
+
+        Assert.Equal([true, true, false], added);
     }
 }
