@@ -42,4 +42,29 @@ public sealed class DocumentParticipantTests
             Assert.Empty(document.Current.Content?.Holders ?? []);
             Assert.Equal(1, counter.Current.Content?.Value);
         });
+
+    /// <summary>ZooKeeper takes -1 for "any version", so the transaction's check would not expose a stale cache.</summary>
+    [Fact]
+    [Trait("Category", "Integration")]
+    public async Task Transaction_does_not_decide_on_cached_state_at_version_minus_one()
+    {
+        const string Path = "/lockservice/counters/c";
+        await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync();
+        await using (TestInstance creator = await TestInstance.StartAsync(server, chroot: ""))
+        {
+            await creator.Counters.IncrementAsync("c", new IncrementOptions(), default);
+        }
+
+        await server.RestartWithVersionsAsync((Path, "100"u8.ToArray(), -1));
+        await using TestInstance instance = await TestInstance.StartAsync(server, chroot: "");
+        Assert.False((await instance.Counters.IncrementAsync("c", new IncrementOptions { Max = 100 }, default)).InRange);
+        await instance.Direct.SetDataAsync(Path, "200"u8.ToArray(), -1);
+        var counter = instance.Counters.Enlist("c");
+
+        CommitResult? written = await instance
+            .Get<TransactionRunner>()
+            .RunAsync([counter], () => counter.ReadAndRequireUnchanged().Content?.Value == 100, _ => { }, instance.Pipelines.NewDeadline());
+
+        Assert.Null(written);
+    }
 }

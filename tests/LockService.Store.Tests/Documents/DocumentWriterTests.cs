@@ -2,12 +2,14 @@ using LockService.Recipes;
 using LockService.Recipes.Counters;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Preview.Configuration.Storage;
+using LockService.Recipes.Preview.RateLimits;
 using LockService.Recipes.Testing;
 using LockService.Simulation;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Documents;
 using LockService.Store.Requests;
 using LockService.Store.Tests.Idempotency;
+using LockService.Store.Turns;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
@@ -92,14 +94,14 @@ public sealed class DocumentWriterTests
             Assert.InRange((await recent).Value, 7, 8);
         });
 
-    /// <summary>A turn lasts at most 250 ms, so here each turn has timed out when its read returns.</summary>
+    /// <summary>A turn lasts at most three times the limit for a slow server, so each turn has timed out when its read returns.</summary>
     [Fact]
     public Task Change_is_rejected_in_time_if_a_read_takes_longer_than_a_turn() =>
         Scenario.RunAsync(async cluster =>
         {
-            TimeSpan latency = TimeSpan.FromMilliseconds(130);
+            TimeSpan latency = 1.6 * SlowServerFailover.Limit;
             VirtualNetwork network = cluster.NewNetwork();
-            CoordinationInstance slow = cluster.Start(network: network);
+            CoordinationInstance slow = cluster.Start(options => options with { StoreDeadline = 20 * latency }, network);
             CoordinationInstance other = cluster.Start();
             await IncrementAsync(slow);
             await IncrementAsync(other);
@@ -153,6 +155,98 @@ public sealed class DocumentWriterTests
             // Unlike a read, a list does not store the expiry, so the cached version stays valid.
             Assert.Empty((await other.Counters.ListAsync("", "", 10, default)).Items);
             Assert.Equal(1, (await IncrementAsync(instance)).Value);
+        });
+
+    /// <summary>The writer guesses that an uncached lock is free, and the quota rejects the creation of its document.</summary>
+    [Fact]
+    public Task Acquire_of_a_held_lock_in_a_full_store_reports_the_holder_instead_of_the_quota() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance holder = cluster.StartWithoutSweeps();
+            CoordinationInstance full = cluster.Start(options => options with { DiskHeadroom = () => 0 });
+            var acquire = new AcquireOptions { Owner = "me" };
+            await TestInstances.GrantedAsync(holder.Locks.AcquireAsync("held", acquire, default));
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
+
+            await Assert.ThrowsAsync<QuotaExceededException>(() => full.Locks.AcquireAsync("free", acquire, default));
+            Assert.IsType<AcquireResult.Held>(await full.Locks.AcquireAsync("held", acquire, default));
+        });
+
+    /// <summary>Each grant re-creates the document at version 0, so the distant write fails only on the znode of the previous lease.</summary>
+    [Fact]
+    public Task Distant_waiter_is_not_starved_by_a_client_that_keeps_reacquiring_the_lock() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            TimeSpan roundTrip = TimeSpan.FromMilliseconds(40);
+            CoordinationInstance near = cluster.Start();
+            CoordinationInstance distant = cluster.StartDistant(1, roundTrip.TotalMilliseconds / 2)[0];
+            var options = new AcquireOptions { Owner = "me" };
+            await TestInstances.GrantedAsync(distant.Locks.AcquireAsync("warm-up", options, default));
+
+            Task<AcquireResult> waiter = distant.Locks.AcquireAsync("l", options with { Wait = TimeSpan.FromMinutes(1) }, default);
+            int overtakes = 0;
+            while (await near.Locks.AcquireAsync("l", options, default) is AcquireResult.Granted(var grant))
+            {
+                overtakes++;
+                Assert.InRange(overtakes, 1, 15);
+                await cluster.PassAsync(roundTrip * 0.95);
+                Assert.True(await near.Locks.ReleaseAsync("l", grant.LeaseId));
+            }
+
+            await TestInstances.GrantedAsync(waiter);
+        });
+
+    [Fact]
+    public Task Full_disk_admits_the_use_of_an_existing_rate_limit_but_not_the_creation_of_a_new_one() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance other = cluster.Start();
+            CoordinationInstance full = cluster.Start(options => options with { DiskHeadroom = () => 1_000_000 });
+            var limit = new TakeOptions
+            {
+                Limit = 10,
+                Burst = 10,
+                Window = TimeSpan.FromHours(1),
+            };
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
+            await other.RateLimits.TakeAsync("old", limit, null, default);
+
+            await full.RateLimits.TakeAsync("old", limit, null, default);
+            await Assert.ThrowsAsync<QuotaExceededException>(() => full.RateLimits.TakeAsync("new", limit, null, default));
+        });
+
+    /// <summary>The sweep would never delete a znode that was created empty.</summary>
+    [Fact]
+    public Task Creation_and_removal_that_share_a_write_leave_no_znode() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+
+            // The first request is rejected, and keeps the writer busy so that the other two share a write.
+            Task increments = Task.WhenAll(IncrementAsync(instance, max: 0), IncrementAsync(instance));
+            Assert.Equal(RemoveResult.Removed, await instance.Counters.RemoveAsync("c", StateCondition.None, null, default));
+
+            await increments;
+            Assert.Null(await cluster.Observer.ExistsAsync("/lockservice/counters/c"));
+        });
+
+    /// <summary>With a shared version, a write that is conditional on the result of the set would overwrite the increment.</summary>
+    [Fact]
+    public Task Set_that_waits_for_a_turn_does_not_share_its_version_with_a_later_increment() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = cluster.Start();
+            await IncrementAsync(instance);
+            var turn = new TurnNotice("/lockservice/counters/c", "other", TimeSpan.FromMilliseconds(200));
+            Assert.True(await instance.Get<TurnTaking>().TrySendAsync([turn]));
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(10));
+
+            Task<CounterState?> set = instance.Counters.SetAsync("c", 5, StateCondition.None, null, default);
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(10));
+            Assert.False(set.IsCompleted);
+            Assert.Equal(6, (await IncrementAsync(instance)).Value);
+
+            Assert.NotEqual((await set)!.Version, (await instance.Counters.GetAsync("c", default))!.Version);
         });
 
     private static Task<IncrementResult> IncrementAsync(CoordinationInstance instance, long max = long.MaxValue) =>
