@@ -213,6 +213,7 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
     }
 
     [Fact]
+    [Trait("Category", "Integration")]
     public Task Request_beyond_20000_in_flight_is_rejected_and_can_be_retried_later() =>
         Scenario.RunAsync(async cluster =>
         {
@@ -305,6 +306,32 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
             {
                 await Task.Delay(TimeSpan.FromSeconds(1), cluster.Clock, stop);
                 return "waited";
+            }
+        });
+
+    /// <summary>The record that the read finds may be the attempt's own, so the request must not count as a retry.</summary>
+    [Fact]
+    public Task Wait_that_succeeds_while_it_is_being_cancelled_for_a_record_keeps_its_result() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            IdempotentRequests requests = instance.Get<IdempotentRequests>();
+
+            Assert.Equal("applied", await requests.RunAsync(KeyedIncrements.Key("k"), AttemptAsync, _ => "replayed"));
+
+            async Task<string> AttemptAsync(IdempotencyRecord? record, Deadline deadline)
+            {
+                var write = new AtomicWrite(Path);
+                record!.AddTo(write, "true"u8);
+                Assert.True((await instance.Get<CommitPipelines>().CommitAsync(write, default)).Committed);
+                return await requests.WaitUnlessRecordedAsync(record, FinishAsync, deadline, default);
+            }
+
+            async Task<string> FinishAsync(CancellationToken stop)
+            {
+                await cluster.PassAsync(TimeSpan.FromSeconds(0.1));
+                Assert.True(stop.IsCancellationRequested);
+                return "applied";
             }
         });
 

@@ -52,4 +52,17 @@ public sealed class RecordAgesTests
 
         Assert.InRange(ages.Expire(), 480, 500);
     }
+
+    [Fact]
+    public void Older_zxid_does_not_postpone_the_expiry_of_newer_records()
+    {
+        var ages = new RecordAges(s_retention, _clock);
+        ages.Observe(7);
+        _clock.Advance(s_retention / 2);
+
+        ages.Observe(5);
+        _clock.Advance(2 * s_retention);
+
+        Assert.Equal(7, ages.Expire());
+    }
 }

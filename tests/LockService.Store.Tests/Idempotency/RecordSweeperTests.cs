@@ -277,6 +277,22 @@ public sealed class RecordSweeperTests
             Assert.Equal(3, await IncrementAsync(instance, "k"));
         });
 
+    [Fact]
+    public Task Totals_return_to_zero_if_the_last_record_is_deleted_directly_in_ZooKeeper() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            await using RecordSweeper sweeper = NewSweeper(instance, cluster.Clock);
+            await IncrementAsync(instance, "k");
+            await sweeper.SweepAsync(default);
+            Assert.NotEqual((0, 0), await TotalsAsync(cluster));
+
+            await cluster.Observer.DeleteAsync($"{Records}/{Key("k").Shard}/{Key("k").Digest}");
+            await sweeper.SweepAsync(default);
+
+            Assert.Equal((0, 0), await TotalsAsync(cluster));
+        });
+
     private static RecordSweeper NewSweeper(CoordinationInstance instance, TimeProvider clock) =>
         new(
             instance.Get<StoreClient>(),
