@@ -24,3 +24,7 @@ dotnet restore --verbosity quiet
 env -u no_proxy -u NO_PROXY -u LOCKSERVICE_TEST_SERVICE -u LOCKSERVICE_LOCKCTL http_proxy=http://127.0.0.1:1 \
   ASPNETCORE_HTTP_PORTS=8080 DOTNET_RUNNING_IN_CONTAINER=true ASPNETCORE_ENVIRONMENT=Development OTEL_SERVICE_NAME=another \
   dotnet test --no-restore "$@"
+
+# An editor also restores the projects that `dotnet test` does not build.
+dotnet restore --verbosity quiet -p:Configuration=Integration
+dotnet test --no-build --filter FullyQualifiedName~ConnectStringTests
