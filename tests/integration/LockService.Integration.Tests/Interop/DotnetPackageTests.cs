@@ -102,16 +102,18 @@ public sealed class DotnetPackageTests(DotnetPackages packages) : IClassFixture<
         Assert.False(File.Exists($"{_folder}/out/appsettings.json"));
         await File.WriteAllTextAsync($"{_folder}/out/appsettings.json", """{ "LockService": { "Url": "http://production" } }""");
 
-        Assert.Equal(
-            "1\n",
-            await packages.RunAsync(
-                "LOCKSERVICE_OF_THE_APPLICATION=1",
-                "LockService__Url=http://production",
-                "ASPNETCORE_URLS=https://127.0.0.1:1",
-                "dotnet",
-                $"{_folder}/out/Program.dll"
-            )
+        // The service would not start with any of these settings.
+        string printed = await packages.RunAsync(
+            "LOCKSERVICE_OF_THE_APPLICATION=1",
+            "LockService__Url=http://production",
+            "ASPNETCORE_URLS=https://127.0.0.1:1",
+            "dotnet",
+            $"{_folder}/out/Program.dll"
         );
+
+        // A busy machine causes warnings: Kestrel's heartbeat is late, or the first increment misses the store deadline and is retried.
+        string[] lines = printed.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        Assert.Equal("1", Assert.Single(lines, line => !line.Contains("\"LogLevel\":\"Warning\"", StringComparison.Ordinal)));
     }
 
     [Theory]
