@@ -15,6 +15,7 @@ public sealed class CommitProbeTests : IAsyncLifetime
 {
     private readonly InMemoryTestServer _server = new();
     private readonly FakeLogCollector _log = new();
+    private readonly SlowClock _clock = new();
     private readonly Link[] _links;
     private readonly SessionManager _sessions;
 
@@ -27,7 +28,7 @@ public sealed class CommitProbeTests : IAsyncLifetime
             SessionTimeout = TimeSpan.FromSeconds(60),
             StoreDeadline = TimeSpan.FromSeconds(1),
         };
-        _sessions = SessionManager.Connect(options, TimeProvider.System, _log.NewFactory());
+        _sessions = SessionManager.Connect(options, _clock, _log.NewFactory());
     }
 
     private int? ConnectedPort => (_sessions.Current.Status.Server as IPEndPoint)?.Port;
@@ -41,18 +42,23 @@ public sealed class CommitProbeTests : IAsyncLifetime
         await _server.DisposeAsync();
     }
 
+    /// <summary>
+    /// To beat a delay of 600 ms, the fast server must open a session and commit within 175 ms, which a busy machine cannot do. So that
+    /// case runs in slow motion.
+    /// </summary>
     [Theory]
-    [InlineData(3000)]
-    [InlineData(600)]
-    public async Task Session_moves_to_the_only_fast_server_and_the_slow_server_is_logged(int delayMs)
+    [InlineData(3000, 1)]
+    [InlineData(600, 8)]
+    public async Task Session_moves_to_the_only_fast_server_and_the_slow_server_is_logged(int delayMs, int slowdown)
     {
+        _clock.Slowdown = slowdown;
         long session = _sessions.Current.SessionId;
         int? slow = ConnectedPort;
         Link fast = _links.First(link => link.Port != slow);
 
         foreach (Link link in _links.Except([fast]))
         {
-            link.Delay(TimeSpan.FromMilliseconds(delayMs), ProxyDirections.ToClient);
+            link.Delay(TimeSpan.FromMilliseconds(delayMs * slowdown), ProxyDirections.ToClient);
         }
 
         await Eventually.TrueAsync("the instance is ready at the fast server", () => ConnectedPort == fast.Port && _sessions.IsReady);
@@ -77,5 +83,18 @@ public sealed class CommitProbeTests : IAsyncLifetime
         await Eventually.TrueAsync("the instance is ready again", () => _sessions.IsReady);
         Assert.Same(connection, _sessions.Current.Status);
         Assert.True(_sessions.Outages.Total - earlierOutages > TimeSpan.FromSeconds(0.9), "The unready time must count as an outage.");
+    }
+
+    /// <summary>Stretches new timers and shrinks elapsed times by the same factor.</summary>
+    private sealed class SlowClock : TimeProvider
+    {
+        internal int Slowdown { get; set; } = 1;
+
+        public override long TimestampFrequency => System.TimestampFrequency * Slowdown;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            System.CreateTimer(callback, state, Stretch(dueTime), Stretch(period));
+
+        private TimeSpan Stretch(TimeSpan time) => time == Timeout.InfiniteTimeSpan ? time : time * Slowdown;
     }
 }
