@@ -82,13 +82,23 @@ public sealed class ConnectionLimiterTests
         await service.ReadyAsync();
         (await service.Caller.GetAsync("/v1/locks/a")).Expect(200);
 
-        string first = await RejectedConnectionAsync();
+        HashSet<string> connections = [];
+        await Eventually.TrueAsync("the client has had to reconnect", async () =>
+        {
+            try
+            {
+                // Kestrel's request id begins with the id of the connection.
+                connections.Add(
+                    (await new Caller(service.Http2).GetAsync("/v1/locks/a")).Expect(429).Headers["X-Request-Id"].Split(':')[0]
+                );
+            }
+            catch (Exception e) when (e.GetBaseException() is HttpProtocolException { ErrorCode: 0 })
+            {
+                // About one request in 10,000 that races with a graceful close gets no response, also from a bare Kestrel.
+            }
 
-        await Eventually.TrueAsync("the client has to reconnect", async () => await RejectedConnectionAsync() != first);
-
-        // Kestrel's request id begins with the id of the connection.
-        async Task<string> RejectedConnectionAsync() =>
-            (await new Caller(service.Http2).GetAsync("/v1/locks/a")).Expect(429).Headers["X-Request-Id"].Split(':')[0];
+            return connections.Count > 1;
+        });
     }
 
     [Fact]
