@@ -18,7 +18,6 @@ public sealed class RateLimitingMiddlewareTests(ServiceFixture service) : IClass
         await using WebApplication two = await StartAsync();
         using var http = new HttpClient();
 
-        // A request that takes over a second is allowed without a permit, so a slow machine may let more than five through.
         int allowed = 0;
         await Eventually.TrueAsync("a request is rejected", async () =>
         {
@@ -30,7 +29,7 @@ public sealed class RateLimitingMiddlewareTests(ServiceFixture service) : IClass
             return (int)response.StatusCode == StatusCodes.Status429TooManyRequests;
         });
 
-        Assert.InRange(allowed, 5, 9);
+        Assert.Equal(5, allowed);
 
         async Task<WebApplication> StartAsync()
         {
@@ -44,7 +43,13 @@ public sealed class RateLimitingMiddlewareTests(ServiceFixture service) : IClass
                 limiter.AddPolicy("per-address", context =>
                 {
                     RateLimitClient limits = context.RequestServices.GetRequiredService<RateLimitClient>();
-                    var options = new DistributedRateLimiterOptions { PermitLimit = 5, Window = TimeSpan.FromMinutes(1) };
+                    var options = new DistributedRateLimiterOptions
+                    {
+                        PermitLimit = 5,
+                        Window = TimeSpan.FromHours(1),
+                        // With the default, a request that takes over a second would be allowed without a permit.
+                        Timeout = TimeSpan.FromMinutes(1),
+                    };
                     return RateLimitPartition.Get($"login/{context.Connection.RemoteIpAddress}", name => new DistributedRateLimiter(
                         limits,
                         name,
