@@ -106,7 +106,9 @@ public sealed class LockServiceRegistrationTests(ServiceFixture service) : IClas
         await queues.EnqueueAsync("scoped-b", "b");
 
         await host.StartAsync();
-        await Eventually.TrueAsync("each message is delivered twice", () => disposed.Count == 4);
+
+        // These may be the service's first deliveries, and compiling their code takes half a minute on a busy machine.
+        await Eventually.TrueAsync("each message is delivered twice", () => disposed.Count == 4, TimeSpan.FromMinutes(2));
         await host.StopAsync();
 
         Assert.Equal(["a1", "a2", "b1", "b2"], disposed.Order());
