@@ -85,6 +85,53 @@ public sealed class ConsumerRequestHandlerTests(ZooKeeperFixture zookeeper) : IC
         Assert.All(again, message => Assert.Equal(1, message.DeliveryCount));
     }
 
+    /// <summary>If the retry waited to the end, the lease would expire first, and the message would lose a delivery.</summary>
+    [Fact]
+    public Task Waiting_retry_receives_the_message_that_the_original_leases_after_the_retry_has_arrived() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork far = cluster.NewNetwork();
+            QueueRecipe one = cluster.Start().Queues;
+            QueueRecipe two = cluster.Start(network: far).Queues;
+            await one.EnqueueAsync("q", TestMessages.Bodies(1), default);
+            await DequeueAsync(one, "earlier", s_lease);
+            far.Latency = TimeSpan.FromMilliseconds(50);
+            Task<IReadOnlyList<LeasedMessage>> original = one.DequeueAsync("q", 1, s_lease, s_lease, TestKeys.Request("k"), default);
+            Task<IReadOnlyList<LeasedMessage>> retry = two.DequeueAsync("q", 1, s_lease, s_lease, TestKeys.Request("k"), default);
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
+
+            // The original wins the message, because its instance is closer to ZooKeeper.
+            await one.EnqueueAsync("q", TestMessages.Bodies(2), default);
+            LeasedMessage leased = Assert.Single(await original);
+            await cluster.PassAsync(TimeSpan.FromSeconds(3));
+
+            Assert.True(retry.IsCompleted);
+            Assert.Equal(Shown(leased), Shown(Assert.Single(await retry)));
+        });
+
+    /// <summary>The record is read on arrival, and again at the store deadline of 2.5 s.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2400)]
+    public Task Cancelled_dequeue_ends_although_the_read_of_its_record_hangs(int stallAfterMs) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            QueueRecipe queues = cluster.Start(network: network).Queues;
+            await DequeueAsync(queues, "earlier", s_lease);
+            network.Latency = TimeSpan.FromMilliseconds(10);
+            using var leaving = new CancellationTokenSource();
+            Task poll = queues.DequeueAsync("q", 1, s_lease, s_lease, TestKeys.Request("k"), leaving.Token);
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(stallAfterMs + 1));
+            network.Stall(TimeSpan.FromSeconds(2));
+            await cluster.PassAsync(TimeSpan.FromSeconds(0.2));
+
+            await leaving.CancelAsync();
+            await cluster.PassAsync(TimeSpan.FromSeconds(0.1));
+
+            Assert.True(poll.IsCanceled);
+        });
+
     private static Task<IReadOnlyList<LeasedMessage>> DequeueAsync(QueueRecipe queues, string key, TimeSpan lease) =>
         queues.DequeueAsync("q", 2, TimeSpan.Zero, lease, TestKeys.Request(key), CancellationToken.None);
 
