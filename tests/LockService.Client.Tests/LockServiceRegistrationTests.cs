@@ -107,7 +107,7 @@ public sealed class LockServiceRegistrationTests(ServiceFixture service) : IClas
 
         await host.StartAsync();
 
-        // These may be the service's first deliveries, and compiling their code takes half a minute on a busy machine.
+        // These may be the service's first deliveries, and JIT compilation can take half a minute on a busy machine.
         await Eventually.TrueAsync("each message is delivered twice", () => disposed.Count == 4, TimeSpan.FromMinutes(2));
         await host.StopAsync();
 
