@@ -71,7 +71,7 @@ internal sealed class LogReplay(ServerState state)
         {
             throw new InvalidDataException(
                 $"{file.Name} contains no transaction. If the server has only just created it, run the backup again. "
-                    + "Otherwise the file was emptied, or the server crashed while creating it: back up another server of the ensemble."
+                    + $"Otherwise the file was emptied, or the server crashed while creating it. {TransactionLogReader.Remedy}"
             );
         }
     }

@@ -20,6 +20,10 @@ namespace LockService.EmbeddedStore.Backup;
 /// </remarks>
 internal sealed class TransactionLogReader
 {
+    /// <summary>The end of the error message for damage that a crash can cause.</summary>
+    internal const string Remedy =
+        "Back up another server of the ensemble. If none is left, see docs/operations/backup-and-restore.md#back-up-a-crashed-server.";
+
     private const int FileHeaderSize = (2 * sizeof(int)) + sizeof(long);
     private const int RecordHeaderSize = sizeof(long) + sizeof(int);
     private const byte EndOfRecord = (byte)'B';
@@ -42,7 +46,7 @@ internal sealed class TransactionLogReader
         file.ReadAtLeast(header, FileHeaderSize, throwOnEndOfStream: false);
         if (_dataEnd > 0 && !header.StartsWith("ZKLG"u8))
         {
-            throw new InvalidDataException($"{file.Name} is damaged: it does not start with the header of a transaction log.");
+            throw new InvalidDataException($"{file.Name} is damaged: it does not start with the header of a transaction log. {Remedy}");
         }
     }
 
@@ -150,5 +154,5 @@ internal sealed class TransactionLogReader
     }
 
     private InvalidDataException Damaged(long offset, string problem) =>
-        new($"{_file.Name} is damaged: the record at offset {offset} {problem}. Back up another server of the ensemble.");
+        new($"{_file.Name} is damaged: the record at offset {offset} {problem}. {Remedy}");
 }

@@ -15,6 +15,7 @@ namespace LockService.EmbeddedStore.Tests.Backup;
 public sealed class DamagedZooKeeperFilesTests : IDisposable
 {
     private const int FileHeaderSize = 16;
+    private const string Manual = "docs/operations/backup-and-restore.md#back-up-a-crashed-server";
 
     private readonly string _directory = Directory.CreateTempSubdirectory("lockservice-logs-").FullName;
 
@@ -82,11 +83,38 @@ public sealed class DamagedZooKeeperFilesTests : IDisposable
     [Theory]
     [InlineData(0)]
     [InlineData(FileHeaderSize)]
-    public void Emptied_newest_log_is_rejected(int length)
+    public void Empty_newest_log_is_rejected_until_it_is_deleted(int length)
     {
         File.WriteAllBytes(PathOf("log.2"), CreateLog(first: 2, last: 4));
         File.WriteAllBytes(PathOf("log.5"), CreateLog(first: 5, last: 7)[..length]);
         AssertRejected("log.5");
+        AssertRejected(Manual);
+
+        File.Delete(PathOf("log.5"));
+        Assert.Equal(4, ReadCounter());
+    }
+
+    [Fact]
+    public void Torn_newest_log_is_rejected_until_it_is_cut_at_the_reported_offset()
+    {
+        byte[] log = CreateLog(first: 2, last: 4);
+        int lastRecord = CreateLog(first: 2, last: 3).Length;
+        log.AsSpan(lastRecord, 20).Clear();
+        File.WriteAllBytes(PathOf("log.2"), log);
+        AssertRejected($"at offset {lastRecord} ");
+        AssertRejected(Manual);
+
+        File.WriteAllBytes(PathOf("log.2"), log[..lastRecord]);
+        Assert.Equal(3, ReadCounter());
+    }
+
+    [Fact]
+    public void Newest_log_with_a_torn_header_is_rejected_with_a_link_to_the_manual()
+    {
+        byte[] log = CreateLog(first: 2, last: 4);
+        log.AsSpan(0, FileHeaderSize).Clear();
+        File.WriteAllBytes(PathOf("log.2"), log);
+        AssertRejected(Manual);
     }
 
     [Fact]
