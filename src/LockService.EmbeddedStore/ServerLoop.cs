@@ -115,6 +115,14 @@ internal sealed partial class ServerLoop : IDisposable
 
         var directory = new DataDirectory(_options.Directory);
         directory.ThrowIfRestoreIncomplete();
+
+        // A reload must not create an empty store, whose fencing tokens would restart from the beginning.
+        bool isReload = _stateMachine is not null;
+        if (isReload && !directory.HasStore)
+        {
+            throw StoreDamagedException.Vanished(directory.Database);
+        }
+
         return DurableMap.Open(directory);
     }
 
@@ -255,11 +263,7 @@ internal sealed partial class ServerLoop : IDisposable
 
     private static partial class Log
     {
-        [LoggerMessage(
-            1,
-            LogLevel.Error,
-            "The embedded store failed and is reloading its data from disk. No acknowledged write is lost: {Reason}"
-        )]
+        [LoggerMessage(1, LogLevel.Error, "The embedded store failed and is reloading its data from disk: {Reason}")]
         internal static partial void Failed(ILogger logger, string reason);
 
         [LoggerMessage(

@@ -21,4 +21,6 @@ public sealed class StoreDamagedException : IOException
     /// </summary>
     internal static StoreDamagedException InDatabase(string path, string evidence) =>
         new(path, $"or its write-ahead log {Path.GetFileName(path)}-wal is damaged: {evidence}");
+
+    internal static StoreDamagedException Vanished(string path) => new(path, "was deleted or moved while the service was running");
 }
