@@ -3,6 +3,7 @@ using LockService.Recipes.Queues;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
+using LockService.Store;
 using LockService.Store.Commit;
 using LockService.Testing;
 using Xunit;
@@ -130,6 +131,35 @@ public sealed class ConsumerRequestHandlerTests(ZooKeeperFixture zookeeper) : IC
             await cluster.PassAsync(TimeSpan.FromSeconds(0.1));
 
             Assert.True(poll.IsCanceled);
+        });
+
+    /// <summary>The second read of the record, at 2.5 s, finds the dequeue's own record before its write has been reported.</summary>
+    [Theory]
+    [InlineData(170)] // While the record is read for the replay.
+    [InlineData(470)] // While the replay reads the message.
+    public Task Dequeue_that_finds_its_own_record_before_a_stall_reports_an_unknown_outcome(int stallAfterMs) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            QueueRecipe here = cluster.Start(network: network).Queues;
+            QueueRecipe elsewhere = cluster.Start().Queues;
+            await DequeueAsync(here, "earlier", s_lease);
+            network.Latency = TimeSpan.FromMilliseconds(50);
+            Task poll = here.DequeueAsync("q", 1, s_lease, s_lease, TestKeys.Request("k"), default);
+            await cluster.PassAsync(TimeSpan.FromSeconds(1.2));
+            await elsewhere.EnqueueAsync("q", TestMessages.Bodies(1), default);
+            while ((await elsewhere.GetAsync("q", default))!.Leased == 0)
+            {
+                await cluster.PassAsync(TimeSpan.FromMilliseconds(1));
+            }
+
+            // The write's reply is lost. On the next connection, the read returns before the pipeline has resolved the write.
+            network.Cut();
+            network.Stall(TimeSpan.FromSeconds(1), ProxyDirections.ToClient);
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(1000 + stallAfterMs));
+            network.Stall(TimeSpan.FromSeconds(3));
+
+            await Assert.ThrowsAsync<OutcomeUnknownException>(() => poll);
         });
 
     private static Task<IReadOnlyList<LeasedMessage>> DequeueAsync(QueueRecipe queues, string key, TimeSpan lease) =>
