@@ -180,7 +180,7 @@ internal static class LockEndpoints
         HttpContext context
     )
     {
-        await locks.ForceReleaseAsync(path.Name, reason.ToOptions(context, key));
+        await locks.ForceReleaseAsync(path.Name, reason.ToOptions(context, key), context.RequestAborted);
         return TypedResults.NoContent();
     }
 

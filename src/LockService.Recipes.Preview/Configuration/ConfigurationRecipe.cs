@@ -46,18 +46,25 @@ internal sealed class ConfigurationRecipe(
     public const int MaxBodyBytes = 512 * 1024;
 
     /// <summary>
-    /// Sets a key if a condition holds. The write is applied at most once; after any exception other than
-    /// <see cref="OutcomeUnknownException"/> it was not applied.
+    /// Sets a key if a condition holds. The write is applied at most once. After <see cref="OutcomeUnknownException"/> or a
+    /// cancellation the outcome is unknown; after any other exception it was not applied.
     /// </summary>
     /// <param name="key">The key; see <see cref="ResourceName"/>.</param>
     /// <param name="value">The new body and its metadata.</param>
     /// <param name="condition">The precondition. Its versions are entity tags.</param>
     /// <param name="request">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the result, and withdraws a write that has not been sent.</param>
     /// <returns>The new state of the key; null if the condition did not hold and nothing was changed.</returns>
     /// <exception cref="LeaseEndedException">The lease to which the key was to be bound has ended. Nothing was changed.</exception>
     /// <exception cref="TooManyBoundKeysException">The lease already has the maximum number of bound keys. Nothing was changed.</exception>
     /// <inheritdoc cref="CounterRecipe.IncrementAsync" path="/exception"/>
-    public Task<ConfigState?> PutAsync(string key, NewConfig value, StateCondition condition, KeyedRequest? request)
+    public Task<ConfigState?> PutAsync(
+        string key,
+        NewConfig value,
+        StateCondition condition,
+        KeyedRequest? request,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(value);
         ArgumentNullException.ThrowIfNull(condition);
@@ -72,7 +79,8 @@ internal sealed class ConfigurationRecipe(
                 holder is null ? [part] : [part, holder],
                 () => DecidePut(part, holder, value, condition),
                 (write, version) => record?.AddTo(write, Serialize(version!)),
-                deadline
+                deadline,
+                cancellationToken
             );
             return written is null ? null : ConfigStore.StateOf(key, newest!, written.Zxid);
         }
@@ -84,8 +92,16 @@ internal sealed class ConfigurationRecipe(
     /// <param name="by">The author to record.</param>
     /// <param name="condition">The precondition. Its versions are entity tags.</param>
     /// <param name="request">The idempotency key; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the result, and withdraws a write that has not been sent.</param>
     /// <inheritdoc cref="CounterRecipe.IncrementAsync" path="/exception"/>
-    public Task<RollBackResult> RollBackAsync(string key, long version, string by, StateCondition condition, KeyedRequest? request)
+    public Task<RollBackResult> RollBackAsync(
+        string key,
+        long version,
+        string by,
+        StateCondition condition,
+        KeyedRequest? request,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(condition);
         ConfigParticipant part = keys.Enlist(key);
@@ -97,7 +113,8 @@ internal sealed class ConfigurationRecipe(
                 [part],
                 Decide,
                 (write, decided) => record?.AddTo(write, Serialize(decided.Newest!)),
-                deadline
+                deadline,
+                cancellationToken
             );
             if (written is null)
             {
@@ -123,7 +140,12 @@ internal sealed class ConfigurationRecipe(
 
     /// <summary>Removes a key and its history if a condition holds.</summary>
     /// <inheritdoc cref="CounterRecipe.RemoveAsync"/>
-    public Task<RemoveResult> RemoveAsync(string key, StateCondition condition, KeyedRequest? request)
+    public Task<RemoveResult> RemoveAsync(
+        string key,
+        StateCondition condition,
+        KeyedRequest? request,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(condition);
         ConfigParticipant part = keys.Enlist(key);
@@ -143,7 +165,8 @@ internal sealed class ConfigurationRecipe(
                         [part],
                         () => DecideRemoval(part, condition),
                         (write, _) => record?.AddTo(write, "{}"u8),
-                        deadline
+                        deadline,
+                        cancellationToken
                     );
                     return result;
                 },

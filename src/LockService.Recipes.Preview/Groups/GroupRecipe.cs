@@ -142,10 +142,11 @@ internal sealed class GroupRecipe(
     /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
     public Task<bool> LeaveAsync(string name, string leaseId) => leaseManager.ReleaseAsync(leaseManager.ParseId(name, leaseId));
 
-    /// <summary>Removes a member by name, which revokes its lease. Cannot be cancelled.</summary>
+    /// <summary>Removes a member by name, which revokes its lease.</summary>
     /// <param name="name">The group.</param>
     /// <param name="member">The member's name.</param>
     /// <param name="key">The idempotency key; null for none. A retry of a successful request also returns true.</param>
+    /// <param name="cancellationToken">Cancels the request until its first write.</param>
     /// <returns>False if there is no such member.</returns>
     /// <remarks>
     /// A removal looks up the member's lease and revokes it, which also deletes the configuration keys that are bound to the lease. The
@@ -153,7 +154,7 @@ internal sealed class GroupRecipe(
     /// removal starts again with the new lease.
     /// </remarks>
     /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
-    public async Task<bool> RemoveAsync(string name, string member, KeyedRequest? key)
+    public async Task<bool> RemoveAsync(string name, string member, KeyedRequest? key, CancellationToken cancellationToken = default)
     {
         LeaseResource group = leaseManager.ResourceNamed(name);
         ResourceName.ThrowIfInvalid(member);
@@ -162,6 +163,8 @@ internal sealed class GroupRecipe(
         LeaseId? leaseId = await reader.FindLeaseAsync(group, member, deadline);
         while (!deadline.HasPassed(clock))
         {
+            cancellationToken.ThrowIfCancellationRequested();
+
             // Call this even if the member was not found. The request may be a retry of a successful removal, and RevokeAsync then returns
             // the result that was recorded for its idempotency key.
             bool isRemoved = await leaseManager.RevokeAsync(leaseId, key);

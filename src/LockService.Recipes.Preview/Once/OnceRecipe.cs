@@ -128,20 +128,19 @@ internal sealed class OnceRecipe(
     /// <summary>Deletes the value and revokes the lease of any current loader, whose result may be based on outdated input.</summary>
     /// <param name="key">The name of the value.</param>
     /// <param name="options">The actor and reason to log, and the idempotency key.</param>
-    /// <param name="cancellationToken">Cancels the request if it has not started.</param>
+    /// <param name="cancellationToken">Cancels the request until its first write.</param>
     /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
     public Task RemoveAsync(string key, ForceReleaseOptions options, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(options);
         LeaseResource resource = leaseManager.ResourceNamed(key);
-        cancellationToken.ThrowIfCancellationRequested();
         return idempotency.RunAsync(
             options.Key,
             async (record, deadline) =>
             {
                 ForceRelease.Targets loaders = await forceRelease.ReadHoldersAsync(resource, deadline);
                 LeaseDocument before = await values.Documents.DiscardingUnreadableAsync(key, () =>
-                    values.RemoveValueAndLoaderAsync(key, record, deadline)
+                    values.RemoveValueAndLoaderAsync(key, record, deadline, cancellationToken)
                 );
                 forceRelease.LogEndedHolders(loaders, options, before);
                 return true;

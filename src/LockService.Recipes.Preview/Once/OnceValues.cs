@@ -98,7 +98,12 @@ internal sealed class OnceValues
 
     /// <summary>Deletes the value, ends the loader's lease and writes the idempotency record in one transaction.</summary>
     /// <returns>The holder and waiters of the loader's lock before the transaction; empty if nothing was written.</returns>
-    internal async Task<LeaseDocument> RemoveValueAndLoaderAsync(string key, IdempotencyRecord? record, Deadline deadline)
+    internal async Task<LeaseDocument> RemoveValueAndLoaderAsync(
+        string key,
+        IdempotencyRecord? record,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
     {
         DocumentParticipant<ComputedValue?, CounterOutcome> document = Documents.Enlist(key);
         DocumentParticipant<LeaseDocument?, bool> loaderLock = _leaseStore.Of(LeaseKind.Once).Documents.Enlist(key);
@@ -106,6 +111,7 @@ internal sealed class OnceValues
             [document, loaderLock],
             () =>
             {
+                cancellationToken.ThrowIfCancellationRequested();
                 LeaseDocument before = loaderLock.Current.Content ?? LeaseDocument.Empty;
                 bool hadValue = document.Apply(current => new(current.Content is not null, null, default)).IsEffective;
                 bool hadLoader = loaderLock

@@ -61,7 +61,7 @@ internal sealed class TransactionRecipe(
     /// <param name="then">The operations to apply if all conditions hold.</param>
     /// <param name="otherwise">The operations to apply otherwise.</param>
     /// <param name="key">The idempotency key; null for none.</param>
-    /// <param name="cancellationToken">Cancels the request before the transaction starts.</param>
+    /// <param name="cancellationToken">Cancels the request until its first write.</param>
     /// <exception cref="QueueFullException">A queue is full. Nothing was changed.</exception>
     /// <inheritdoc cref="CounterRecipe.IncrementAsync" path="/exception"/>
     public async Task<TransactionAnswer> RunAsync(
@@ -94,7 +94,7 @@ internal sealed class TransactionRecipe(
 
         return await idempotency.RunAsync<TransactionAnswer>(
             key,
-            (record, deadline) => CommitAsync(conditions, then, otherwise, record, deadline),
+            (record, deadline) => CommitAsync(conditions, then, otherwise, record, deadline, cancellationToken),
             outcome =>
             {
                 StoredTransaction stored = JsonSerializer.Deserialize(outcome.Json.Span, StoredTransactionJson.Default.StoredTransaction)!;
@@ -115,7 +115,8 @@ internal sealed class TransactionRecipe(
         IReadOnlyList<TransactionOperation> then,
         IReadOnlyList<TransactionOperation> otherwise,
         IdempotencyRecord? record,
-        Deadline deadline
+        Deadline deadline,
+        CancellationToken cancellationToken
     )
     {
         ParticipantMap participants = planner.Plan(conditions, [.. then, .. otherwise]);
@@ -143,6 +144,7 @@ internal sealed class TransactionRecipe(
         // A null outcome ends the round.
         (bool Commits, TransactionAnswer? Outcome) Decide()
         {
+            cancellationToken.ThrowIfCancellationRequested();
             attempts++;
             if (attempts > AttemptsPerRound)
             {

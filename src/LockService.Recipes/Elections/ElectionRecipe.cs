@@ -116,7 +116,7 @@ internal sealed class ElectionRecipe(
     /// <param name="leaseId">The lease.</param>
     /// <param name="value">Any JSON of at most <see cref="MaxValueBytes"/> bytes.</param>
     /// <param name="key">The idempotency key; null for none.</param>
-    /// <param name="cancellationToken">Stops waiting for the result. The value may still be changed.</param>
+    /// <param name="cancellationToken">Cancels the request until its first write.</param>
     /// <returns>The lease; null if it has ended or never existed, in which case nothing was changed.</returns>
     /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
     public Task<Leadership?> ProclaimAsync(
@@ -143,7 +143,8 @@ internal sealed class ElectionRecipe(
                     parsedId.Resource,
                     document => document.HolderOf(parsedId.Node) is null ? (false, document) : (true, document with { Value = text }),
                     deadline,
-                    record
+                    record,
+                    withdrawal: cancellationToken
                 );
                 if (!isChanged)
                 {
@@ -182,10 +183,12 @@ internal sealed class ElectionRecipe(
     public Task<bool> ResignAsync(string name, string leaseId) => leaseManager.ReleaseAsync(leaseManager.ParseId(name, leaseId));
 
     /// <summary>
-    /// Revokes the current leader's lease and elects the next candidate. The deposed leader's next renewal fails. Cannot be cancelled.
+    /// Revokes the current leader's lease and elects the next candidate. The deposed leader's next renewal fails. Can be cancelled until
+    /// its first write.
     /// </summary>
     /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
-    public Task DeposeAsync(string name, ForceReleaseOptions options) => leaseManager.ForceReleaseAsync(name, options);
+    public Task DeposeAsync(string name, ForceReleaseOptions options, CancellationToken cancellationToken = default) =>
+        leaseManager.ForceReleaseAsync(name, options, cancellationToken);
 
     /// <summary>Reads the leader and the candidates. The read is linearizable.</summary>
     /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>

@@ -46,6 +46,34 @@ public sealed class SemaphoreForcedRemovalTests
         });
 
     [Fact]
+    public Task Forced_removal_that_is_cancelled_during_its_first_write_ends_all_leases() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            SemaphoreRecipe semaphores = cluster.Start(network: network).Semaphores;
+            PermitOptions permit = TestSemaphores.Permits(limit: ForceRelease.MaxAtOnce + 1);
+            await Task.WhenAll(
+                Enumerable
+                    .Range(0, ForceRelease.MaxAtOnce + 1)
+                    .Select(_ => TestSemaphores.GrantedAsync(semaphores.AcquireAsync("s", permit, default)))
+            );
+            network.Latency = TimeSpan.FromMilliseconds(50);
+            using var disconnect = new CancellationTokenSource();
+            var force = new ForceReleaseOptions { Caller = "me" };
+
+            Task<RemoveResult> removing = semaphores.RemoveAsync("s", force, StateCondition.None, null, disconnect.Token);
+            while ((await cluster.Observer.QueueAsync("s", "semaphores")).Limit is not null)
+            {
+                await cluster.PassAsync(TimeSpan.FromMilliseconds(10));
+            }
+
+            await disconnect.CancelAsync();
+
+            Assert.Equal(RemoveResult.Removed, await removing);
+            Assert.Empty((await cluster.Observer.QueueAsync("s", "semaphores")).Holders);
+        });
+
+    [Fact]
     public Task Interrupted_forced_removal_that_took_effect_is_never_reported_as_not_applied() =>
         Scenario.RunAsync(async cluster =>
         {

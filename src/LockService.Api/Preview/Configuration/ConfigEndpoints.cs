@@ -72,7 +72,7 @@ internal static class ConfigEndpoints
     )
     {
         var value = new NewConfig(body.Bytes, body.ContentType, CallerAddress.NameOf(context), comment.Text) { LeaseId = lease.LeaseId };
-        ConfigState? state = await configuration.PutAsync(body.Name, value, conditions.ToCondition(), body.Key);
+        ConfigState? state = await configuration.PutAsync(body.Name, value, conditions.ToCondition(), body.Key, context.RequestAborted);
         if (state is null)
         {
             return new PreconditionFailed("key", body.Name);
@@ -154,7 +154,8 @@ internal static class ConfigEndpoints
             version,
             CallerAddress.NameOf(context),
             conditions.ToCondition(),
-            request.Key
+            request.Key,
+            context.RequestAborted
         );
         return result switch
         {
@@ -170,10 +171,11 @@ internal static class ConfigEndpoints
         NameInPath path,
         Preconditions conditions,
         IdempotencyKeyInHeader key,
-        ConfigurationRecipe configuration
+        ConfigurationRecipe configuration,
+        CancellationToken cancellationToken
     )
     {
-        RemoveResult result = await configuration.RemoveAsync(path.Name, conditions.ToCondition(), key.Request);
+        RemoveResult result = await configuration.RemoveAsync(path.Name, conditions.ToCondition(), key.Request, cancellationToken);
         return result switch
         {
             RemoveResult.Removed => TypedResults.NoContent(),

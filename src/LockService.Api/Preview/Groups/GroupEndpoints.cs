@@ -107,10 +107,11 @@ internal static class GroupEndpoints
         NameInPath path,
         MemberInQuery member,
         IdempotencyKeyInHeader key,
-        GroupRecipe groups
+        GroupRecipe groups,
+        CancellationToken cancellationToken
     )
     {
-        bool wasRemoved = await groups.RemoveAsync(path.Name, member.Name, key.Request);
+        bool wasRemoved = await groups.RemoveAsync(path.Name, member.Name, key.Request, cancellationToken);
         return wasRemoved ? TypedResults.NoContent() : new ResourceNotFound($"The group '{path.Name}' has no member '{member.Name}'.");
     }
 
