@@ -75,5 +75,6 @@ elif [[ $failed -eq 0 && $passed -eq 0 ]]; then
   failed=1
 fi
 
+[[ $skipped -eq 0 || ${CI:-} != true ]] || echo "Failed: CI allows no skipped tests. If a test cannot run here, leave it out in tests/run.sh."
 echo "$passed passed, $failed failed, $skipped skipped"
 [[ $failed -eq 0 && ($skipped -eq 0 || ${CI:-} != true) ]]
