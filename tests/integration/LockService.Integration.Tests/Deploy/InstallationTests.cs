@@ -48,6 +48,9 @@ public sealed class InstallationTests
     public Task GitHub_workflows_pass_zizmor() => Shell.RunAsync("workflow-security.sh");
 
     [Fact]
+    public Task Release_workflow_rejects_a_truncated_package_or_image() => Shell.RunAsync("release-checksums.sh");
+
+    [Fact]
     public Task Test_script_exits_with_the_verdict_of_its_summary_and_announces_what_it_leaves_out() => Shell.RunAsync("test-verdict.sh");
 
     [Fact]
