@@ -132,7 +132,7 @@ internal static class IdempotencyKeyExtensions
     private static readonly ParameterMetadata s_parameter = new(
         ParameterLocation.Header,
         IdempotencyKey.Header,
-        "A unique value of up to 128 printable ASCII characters that makes retries safe; empty for none. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost.",
+        "A random value of up to 128 printable ASCII characters that makes retries safe; empty for none. Two clients that derive the same key count as one, so both would get the same lock. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost.",
         new() { Type = JsonSchemaType.String, Default = "" }
     );
 

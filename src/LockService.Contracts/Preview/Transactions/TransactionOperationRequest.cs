@@ -133,7 +133,10 @@ public sealed record EnqueueOperation : IValidatableObject
     [Text(NewMessage.MaxKeyLength)]
     public string? GroupId { get; set; }
 
-    /// <inheritdoc cref="EnqueueRequest.Messages"/>
+    /// <summary>
+    /// A batch of messages, enqueued in this order. The bodies count towards the branch's limit of 900 KiB. Cannot be combined with any
+    /// field other than `queue`.
+    /// </summary>
     [ItemCount(1, EnqueueRequest.MaxMessages)]
     public IReadOnlyList<NewMessage>? Messages { get; set; }
 
