@@ -362,7 +362,7 @@ for part in "$@"; do
           linux-arm64) build "Debian package of $part for arm64" "${part}_deb" arm64 "$platform" ;;
         esac
       done
-      cp "$repository/deploy/install.sh" "$output"
+      cp "$repository/deploy/install.sh" "$output" || status=1
       ;;
     dotnet-testhost) build ".NET test host" dotnet_testhost ;;
     chart) build "Helm chart" chart ;;

@@ -12,7 +12,8 @@ fi
 # replace OLD NEW: changes all tracked files, and prints their names.
 replace() {
   pattern=$(printf '%s' "$1" | sed 's/\./\\./g')
-  git grep -lF "$1" | while IFS= read -r file; do
+  files=$(git grep -lF "$1")
+  printf '%s\n' "$files" | while IFS= read -r file; do
     # Not "sed -i", which differs between GNU and BSD.
     text=$(sed "s|$pattern|$2|g" "$file")
     printf '%s\n' "$text" > "$file"

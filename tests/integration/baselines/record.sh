@@ -4,7 +4,8 @@ set -euo pipefail
 
 cd "$(dirname "$0")/../../.."
 version=$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' Directory.Build.props)
-if [[ -n $(git tag --list "v$version") ]]; then
+tag=$(git tag --list "v$version")
+if [[ -n $tag ]]; then
   echo "Version $version is released, so its baseline must not change. Set the next version in Directory.Build.props." >&2
   exit 1
 fi
@@ -16,4 +17,5 @@ LOCKSERVICE_RECORD_BASELINE=$recorded dotnet test --project tests/LockService.Ap
 gzip -9 --no-name < openapi.yaml > "$recorded/openapi.yaml.gz"
 mkdir -p "tests/integration/baselines/$version"
 cp "$recorded"/{embedded.zip,zookeeper.zip,openapi.yaml.gz} "tests/integration/baselines/$version"
-dotnet test --project tests/LockService.Api.Tests --no-build --filter 'FullyQualifiedName~BaselineTests&FullyQualifiedName~is_served'
+dotnet test --project tests/LockService.Api.Tests --no-build --filter 'FullyQualifiedName~BaselineTests&FullyQualifiedName~is_served' \
+  --minimum-expected-tests 1

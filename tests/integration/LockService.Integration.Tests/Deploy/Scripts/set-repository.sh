@@ -1,5 +1,6 @@
 git -C "$REPOSITORY" ls-files -z | tar -C "$REPOSITORY" --null --files-from - --ignore-failed-read -c | tar -x --one-top-level=clone
 cd clone || exit
+LC_ALL=C GIT_CEILING_DIRECTORIES=${PWD%/*} fails_with 'not a git repository' deploy/set-repository.sh https://github.com/Acme/locks
 git init --quiet
 git add --all
 
