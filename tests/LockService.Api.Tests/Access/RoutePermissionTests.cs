@@ -151,6 +151,7 @@ public sealed class RoutePermissionTests(KeyedService service) : IClassFixture<K
     private async Task<Call[]> CallsAsync()
     {
         JsonObject document = (await service.Nobody.GetAsync("/openapi.json")).Expect(200).Json;
+        Assert.NotEmpty(document["paths"]!.AsObject());
         Caller owner = await service.AddAsync("owner", "admin *");
         string lease = (await owner.PostAsync($"/v1/locks/{Guid.NewGuid():n}/acquire")).Expect(200).Text("leaseId");
         return

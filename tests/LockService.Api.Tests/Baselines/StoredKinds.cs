@@ -8,6 +8,7 @@ using LockService.Recipes.Preview;
 using LockService.Recipes.Queues.Storage;
 using LockService.Store;
 using LockService.Testing;
+using Xunit;
 
 namespace LockService.Api.Tests.Baselines;
 
@@ -56,6 +57,7 @@ internal sealed partial class StoredKinds(IReadOnlyDictionary<string, byte[]> zn
             let path = match.Groups[1].Value
             where !s_neverStored.Contains(path.Split('/')[0])
             select Regex.Replace(path, "&lt;.*?&gt;", "[^/]+");
+        Assert.NotEmpty(documented);
         string[] queueFolders = [.. Enum.GetNames<QueueFolder>(), "groups", "keys"];
         return documented.Union(queueFolders.Select(folder => $"backlogs/[^/]+/(?i:{folder})/[^/]+/[^/]+"));
     }

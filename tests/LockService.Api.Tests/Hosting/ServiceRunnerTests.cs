@@ -15,7 +15,7 @@ public sealed partial class ServiceRunnerTests
             .EnumerateFiles(Repository.File("src"), "*.cs", SearchOption.AllDirectories)
             .SelectMany(file => TestVariable().Matches(File.ReadAllText(file)))
             .Select(match => match.Value);
-        Assert.Empty(inSources.Except(variables.Select(variable => variable.Split('=')[0])));
+        Assert.Equal(variables.Select(variable => variable.Split('=')[0]).ToHashSet(), inSources.ToHashSet());
 
         await using ServiceProcess service = await ServiceProcess.StartPatientAsync("", variables, ["--LockService:Store=memory"]);
         await Eventually.TrueAsync("the start is logged", () => service.Log.Contains("Now listening", StringComparison.Ordinal));

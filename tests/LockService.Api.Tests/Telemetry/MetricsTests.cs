@@ -87,6 +87,7 @@ public sealed partial class MetricsTests(MeasuredService service)
     [Fact]
     public void Every_metric_in_alerts_and_dashboards_is_selected_by_job()
     {
+        Assert.NotEmpty(Dashboards.SelectMany(Expressions));
         foreach (string text in Dashboards.SelectMany(Expressions).Append(File.ReadAllText(s_alerts)))
         {
             Assert.DoesNotMatch(@"\b(lockservice|zookeeper_client|http_server|kestrel|dotnet)_\w+\b(?!\{job=)", text);

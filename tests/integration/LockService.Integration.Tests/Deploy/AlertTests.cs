@@ -88,6 +88,7 @@ public sealed class AlertTests : IAsyncLifetime
         await CauseAsync("LockServiceAbsent", _prometheus.DeleteScrapeResultsAsync);
 
         Assert.Equal((await _prometheus.RulesAsync()).Select(rule => (string)rule!["name"]!).Order(), _fired.Order());
+        Assert.NotEmpty(PanelQueries());
         foreach (string query in PanelQueries())
         {
             Assert.True(

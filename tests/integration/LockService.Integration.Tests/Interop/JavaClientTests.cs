@@ -22,6 +22,7 @@ public sealed class JavaClientTests(ConformanceService service) : IClassFixture<
             "--file=java",
             "-Dmaven.compiler.failOnWarning=true",
             $"-Dlockservice.repository={Repository.File(".")}",
+            "-DfailIfNoTests",
             "test"
         );
 

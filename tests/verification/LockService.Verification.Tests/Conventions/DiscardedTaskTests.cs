@@ -11,7 +11,9 @@ public sealed partial class DiscardedTaskTests
     [InlineData("src/LockService.Recipes/")]
     [InlineData("src/LockService.Recipes.Preview/")]
     [InlineData("src/LockService.Api/")]
-    public void Service_discards_no_task(string project) =>
+    public void Service_discards_no_task(string project)
+    {
+        Assert.Contains(SourceTree.Product, file => file.Path.StartsWith(project, StringComparison.Ordinal));
         (
             from file in SourceTree.Product
             where file.Path.StartsWith(project, StringComparison.Ordinal) && Path.GetFileName(file.Path) != "BackgroundWork.cs"
@@ -19,6 +21,7 @@ public sealed partial class DiscardedTaskTests
             where DiscardedTask().IsMatch(line.Item)
             select new Finding(file.Path, line.Index + 1, "Start this task with BackgroundWork.Start.")
         ).ShouldBeNone();
+    }
 
     [GeneratedRegex(@"\b_ = (?!await )(.*Async\(|Task\.)|\basync void\b")]
     private static partial Regex DiscardedTask();

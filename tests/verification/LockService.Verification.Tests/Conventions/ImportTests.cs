@@ -47,7 +47,9 @@ public sealed partial class ImportTests
     [Theory]
     [InlineData("LockService.Api.")]
     [InlineData("LockService.Contracts.")]
-    public void Stable_folders_do_not_import_previews(string project) =>
+    public void Stable_folders_do_not_import_previews(string project)
+    {
+        Assert.Contains(s_imports, imports => imports.Key.StartsWith(project, StringComparison.Ordinal));
         Assert.Empty(
             from imports in s_imports
             where imports.Key.StartsWith(project, StringComparison.Ordinal) && imports.Key != "LockService.Api.Hosting"
@@ -56,6 +58,7 @@ public sealed partial class ImportTests
             where (imports.Key, import) != ("LockService.Api.Settings", "LockService.Recipes.Preview.Bridges")
             select imports.Key
         );
+    }
 
     private static bool IsPreview(string name) => name.Split('.').Contains("Preview");
 

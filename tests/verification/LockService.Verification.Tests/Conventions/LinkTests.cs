@@ -9,7 +9,11 @@ public sealed partial class LinkTests
     private static IEnumerable<SourceFile> Documents => SourceTree.Files.Where(file => file.Path.EndsWith(".md", StringComparison.Ordinal));
 
     [Fact]
-    public void No_link_is_broken() => Documents.SelectMany(file => Dead(file, SourceTree.Files)).ShouldBeNone();
+    public void No_link_is_broken()
+    {
+        Assert.Contains(Documents, file => file.Path.StartsWith("docs/", StringComparison.Ordinal) && Link().IsMatch(file.Text));
+        Documents.SelectMany(file => Dead(file, SourceTree.Files)).ShouldBeNone();
+    }
 
     [Fact]
     public void Every_page_is_in_the_site_navigation() =>

@@ -34,7 +34,7 @@ grep -F 'runbook_url: https://docs.example/troubleshooting/#deadletters' rules.y
 
 # The chart's default thresholds are those of alerts.yaml, and each of them can be changed.
 thresholds() { grep -oE '> \S+ # \w+$' "$@" | sort -u; }
-diff <(thresholds "$chart/alerts.yaml") <(thresholds rules.yaml)
+thresholds "$chart/alerts.yaml" | diff - <(thresholds rules.yaml)
 render=(helm template --kube-version 1.30.0 locks "$chart" --values "$SCRIPTS/../Values/monitored.yaml")
 changes=$(thresholds rules.yaml | sed -E 's/.* # (.*)/prometheusRule.thresholds.\1=7/' | paste -sd,)
 [[ $("${render[@]}" --set "$changes" | thresholds | cut -d' ' -f2 | uniq) == 7 ]]
@@ -59,7 +59,7 @@ grep -F '{"limits":{"cpu":2,"memory":"2048Mi"},"requests":{"cpu":"250m","memory"
 prints '{"limits":{"memory":"3Gi"},' "${render[@]}" --set zookeeper.resources.limits.memory=3Gi
 # With --reuse-values, values that the installed chart did not have are missing.
 missing=$(printf '%s=null,' {,zookeeper.}{podAnnotations,podLabels,priorityClassName,podSecurityContext} image.pullPolicy zookeeper.resources)
-diff <("${render[@]}") <("${render[@]}" --set "$missing")
+"${render[@]}" | diff - <("${render[@]}" --set "$missing")
 
 # No spelling gives each pod a store of its own.
 for store in embedded Memory '' embedded,replicas=1 embedded,settings.ZooKeeper=,settings.DataDirectory=/tmp/data; do

@@ -58,7 +58,9 @@ function breakingChanges(released, next) {
     .map((change) => `${change.action} ${change.path.join(" ")}`);
 }
 
-for (const release of readdirSync(baselines).filter((name) => /^\d/.test(name))) {
+const releases = readdirSync(baselines).filter((name) => /^\d/.test(name));
+assert.ok(releases.length > 0, `${baselines} has no release.`);
+for (const release of releases) {
   test(`stable operations are compatible with ${release}`, () => {
     const released = parse(gunzipSync(readFileSync(join(baselines, release, "openapi.yaml.gz"))).toString());
     assert.deepEqual(breakingChanges(released, current), []);

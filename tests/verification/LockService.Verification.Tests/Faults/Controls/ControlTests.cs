@@ -34,6 +34,7 @@ public sealed class ControlTests(ITestOutputHelper output)
     [Trait("Category", "Long")]
     public async Task Fault_suite_detects_every_selected_mutant()
     {
+        Assert.NotEmpty(Wanted());
         var missed = new List<string>();
         using var build = new MutantBuild(ServiceProcess.JitExecutable);
         foreach (Mutant mutant in Wanted())
