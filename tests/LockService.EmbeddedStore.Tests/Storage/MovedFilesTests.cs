@@ -21,6 +21,7 @@ public sealed class MovedFilesTests : IDisposable
     [InlineData("*")]
     [InlineData("map.*")]
     [InlineData("map.db")]
+    [InlineData("map.control")]
     public void Moved_files_are_noticed_and_a_restart_does_not_create_an_empty_store(string pattern)
     {
         using (DurableMap map = TestMap.Open(Data))
@@ -31,7 +32,7 @@ public sealed class MovedFilesTests : IDisposable
                 File.Move(file, Path.Combine(_parent, Path.GetFileName(file)));
             }
 
-            Assert.Equal(Path.Combine(Data, "map.db"), Assert.Throws<StoreDamagedException>(map.RefreshDiskState).FilePath);
+            Assert.False(File.Exists(Assert.Throws<StoreDamagedException>(map.RefreshDiskState).FilePath));
         }
 
         Assert.Throws<StoreDamagedException>(() => TestMap.Read(Data));
