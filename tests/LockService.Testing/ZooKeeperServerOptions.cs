@@ -39,7 +39,13 @@ public sealed record ZooKeeperServerOptions
         this with
         {
             TickTimeMs = 250,
-            Config = new Dictionary<string, string>(Config) { ["syncLimit"] = "4", ["initLimit"] = "80" },
+            Config = new Dictionary<string, string>(Config)
+            {
+                ["syncLimit"] = "4",
+                ["initLimit"] = "80",
+                ["leader.maxTimeToWaitForEpoch"] = "1000",
+                ["connectToLearnerMasterLimit"] = "8",
+            },
         };
 
     /// <summary>Copies <see cref="Snapshots"/> into the data directory before the first start.</summary>
