@@ -122,7 +122,8 @@ internal sealed class OnceValues
                 return (hadValue || hadLoader || record is not null, before);
             },
             (write, _) => record?.AddTo(write, "{}"u8),
-            deadline
+            deadline,
+            CancellationToken.None
         );
         return written is null ? LeaseDocument.Empty : replaced;
     }

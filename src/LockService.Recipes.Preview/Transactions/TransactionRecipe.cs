@@ -124,7 +124,13 @@ internal sealed class TransactionRecipe(
         while (true)
         {
             attempts = 0;
-            (TransactionAnswer? last, CommitResult? written) = await transactions.RunAsync(participants.All, Decide, AddRecord, deadline);
+            (TransactionAnswer? last, CommitResult? written) = await transactions.RunAsync(
+                participants.All,
+                Decide,
+                AddRecord,
+                deadline,
+                CancellationToken.None
+            );
             if (last is TransactionAnswer.Done done)
             {
                 return done with

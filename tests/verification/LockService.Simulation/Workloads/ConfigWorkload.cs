@@ -137,7 +137,7 @@ internal sealed class ConfigWorkload : IWorkload
         {
             if (call == ConfigCall.Remove)
             {
-                RemoveResult removed = await service.Configuration.RemoveAsync(key, StateCondition.None, request);
+                RemoveResult removed = await service.Configuration.RemoveAsync(key, StateCondition.None, request, aborted);
                 return new Response<ConfigState?>(removed == RemoveResult.Removed ? Response<bool>.Ok : Response<bool>.Held);
             }
 
@@ -150,13 +150,15 @@ internal sealed class ConfigWorkload : IWorkload
             ConfigState? after =
                 call == ConfigCall.RollBack
                     ? (
-                        await service.Configuration.RollBackAsync(key, wanted, "", StateCondition.None, request) as RollBackResult.Done
+                        await service.Configuration.RollBackAsync(key, wanted, "", StateCondition.None, request, aborted)
+                        as RollBackResult.Done
                     )?.State
                     : await service.Configuration.PutAsync(
                         key,
                         new NewConfig(Encoding.ASCII.GetBytes(body), "text/plain", "", null),
                         condition,
-                        request
+                        request,
+                        aborted
                     );
             return new Response<ConfigState?>(after is null ? Response<bool>.Held : Response<bool>.Ok, after);
         });

@@ -105,9 +105,9 @@ internal sealed class LeaseClient(Cluster cluster, LockHistory history, LeaseFea
     internal Task BindKeyAsync(Held held)
     {
         var value = new NewConfig("1"u8.ToArray(), "text/plain", "", null) { LeaseId = held.LeaseId };
-        return _commands.AskAsync(features.NextIsKeyed(), async (service, key, _) =>
+        return _commands.AskAsync(features.NextIsKeyed(), async (service, key, aborted) =>
         {
-            await service.Configuration.PutAsync(BoundPrefix + held.Operation.Owner, value, StateCondition.None, key);
+            await service.Configuration.PutAsync(BoundPrefix + held.Operation.Owner, value, StateCondition.None, key, aborted);
             return new Response<bool>(Response<bool>.Ok);
         });
     }
