@@ -129,7 +129,7 @@ public sealed class ServiceCaller(IReadOnlyList<HttpClient> instances)
     /// </summary>
     /// <param name="reply">The response, or null if none arrived.</param>
     /// <param name="call">Describes the request in the message for an unexpected response.</param>
-    /// <param name="refusals">The status codes, besides 408 and 503, that are valid rejections of this request.</param>
+    /// <param name="refusals">The status codes that may reject this request, besides 408, 503 and <c>429 overloaded</c>.</param>
     public CallOutcome Judge(Reply? reply, object call, params ReadOnlySpan<int> refusals)
     {
         switch (reply?.Status)
@@ -142,7 +142,7 @@ public sealed class ServiceCaller(IReadOnlyList<HttpClient> instances)
             // 408 means that a stalled link delayed the request body, so the request was not executed.
             case HttpStatusCode.ServiceUnavailable or HttpStatusCode.RequestTimeout:
                 return CallOutcome.Rejected;
-            case { } status when refusals.Contains((int)status):
+            case { } status when refusals.Contains((int)status) || IsOverloaded(reply):
                 return CallOutcome.Rejected;
             default:
                 Report($"{call} returned {reply}");
@@ -156,6 +156,7 @@ public sealed class ServiceCaller(IReadOnlyList<HttpClient> instances)
     /// <summary>Whether a command with an idempotency key should be retried after this response.</summary>
     public static bool NeedsRepetition(Reply reply) =>
         reply.Status is HttpStatusCode.GatewayTimeout or HttpStatusCode.ServiceUnavailable or HttpStatusCode.RequestTimeout
+        || IsOverloaded(reply)
         || reply.Code == "idempotency-in-progress";
 
     /// <summary>Waits for a random time.</summary>
@@ -165,6 +166,14 @@ public sealed class ServiceCaller(IReadOnlyList<HttpClient> instances)
         Task.Delay(TimeSpan.FromMilliseconds(Random.Shared.Next(leastMs, mostMs)), TimeProvider.System);
 
     private static bool IsOpen(Reply? reply) => reply is null or { Status: HttpStatusCode.GatewayTimeout };
+
+    /// <summary>A fault run has more clients than an instance admits from one address, and all of them can reach the same one.</summary>
+    private static bool IsOverloaded(Reply reply) => reply is { Status: HttpStatusCode.TooManyRequests, Code: "overloaded" };
+
+    /// <summary>Whether the request only extends or ends a lease, so that an overloaded instance must still serve it.</summary>
+    private static bool BypassesLoadShedding(HttpRequestMessage request) =>
+        request.RequestUri!.Segments is [.., "renew" or "release" or "ack" or "nack" or "extend" or "resign" or "leave"]
+        || (request.Method == HttpMethod.Put && request.RequestUri.Segments is [_, _, "once/", _]);
 
     private async Task<Reply?> SendAsync(int instance, Func<HttpRequestMessage> create, TimeSpan wait, CancellationToken hangUp)
     {
@@ -178,7 +187,13 @@ public sealed class ServiceCaller(IReadOnlyList<HttpClient> instances)
                 {
                     using HttpRequestMessage request = create();
                     using HttpResponseMessage response = await instances[instance++ % instances.Count].SendAsync(request, end.Token);
-                    return Reply.Parse(response.StatusCode, await response.Content.ReadAsByteArrayAsync(end.Token)) with
+                    Reply reply = Reply.Parse(response.StatusCode, await response.Content.ReadAsByteArrayAsync(end.Token));
+                    if (IsOverloaded(reply) && BypassesLoadShedding(request))
+                    {
+                        Report($"{request.Method} {request.RequestUri} returned {reply}");
+                    }
+
+                    return reply with
                     {
                         Version = response.Headers.ETag is { } tag ? long.Parse(tag.Tag.Trim('"'), CultureInfo.InvariantCulture) : null,
                         ConfigVersion = response.Headers.TryGetValues("X-Config-Version", out IEnumerable<string>? version)

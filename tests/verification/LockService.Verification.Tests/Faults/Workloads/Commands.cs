@@ -27,7 +27,7 @@ internal sealed class Commands(ServiceCaller caller, string scope, long start)
     /// <param name="command">The command.</param>
     /// <param name="giveUp">Stops the retries, which may leave the outcome unknown.</param>
     /// <param name="wait">How long the request asks the service to wait. It extends the timeout.</param>
-    /// <param name="refusals">The status codes, besides 408 and 503, that are valid rejections of this command.</param>
+    /// <param name="refusals">The status codes that may reject this command, besides 408, 503 and <c>429 overloaded</c>.</param>
     /// <returns>
     /// The outcome and the response. The response is null unless it is a success or has one of the <paramref name="refusals"/> statuses. If
     /// an earlier attempt had an unknown outcome, a rejection is reported as unknown, because the earlier attempt may still be applied.
