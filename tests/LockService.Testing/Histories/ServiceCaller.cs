@@ -167,7 +167,10 @@ public sealed class ServiceCaller(IReadOnlyList<HttpClient> instances)
 
     private static bool IsOpen(Reply? reply) => reply is null or { Status: HttpStatusCode.GatewayTimeout };
 
-    /// <summary>A fault run has more clients than an instance admits from one address, and all of them can reach the same one.</summary>
+    /// <summary>
+    /// Whether load shedding rejected the request. A fault run can cause that, because it has more clients than one instance serves
+    /// concurrently from one address.
+    /// </summary>
     private static bool IsOverloaded(Reply reply) => reply is { Status: HttpStatusCode.TooManyRequests, Code: "overloaded" };
 
     /// <summary>Whether the request only extends or ends a lease, so that an overloaded instance must still serve it.</summary>
