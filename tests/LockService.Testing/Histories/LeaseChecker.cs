@@ -37,9 +37,7 @@ public static class LeaseChecker
         var faulty = new List<double>();
         var behindOthers = new List<double>();
         ILookup<string, LockOperation> gaveUp = history
-            .Operations.Where(operation =>
-                operation.Call == LockCall.Acquire && operation.Outcome != CallOutcome.Done && operation.Wait > TimeSpan.Zero
-            )
+            .Operations.Where(operation => operation.Call == LockCall.Acquire && operation.Outcome != CallOutcome.Done)
             .ToLookup(operation => operation.Lock);
         HashSet<string> granted = [.. history.Sightings.SelectMany(sighting => sighting.Holders), .. loggedOwners ?? []];
         double undershoot = 0;
@@ -64,7 +62,7 @@ public static class LeaseChecker
             foreach ((Tenure before, Tenure next) in RanOutBefore(tenures))
             {
                 TimeSpan end = before.LatestEnd!.Value;
-                TimeSpan othersLeft = LastToLeave(gaveUp[next.Grant.Lock], next.Grant, before.CertainUntil, granted);
+                TimeSpan othersLeft = LastToLeave(gaveUp[next.Grant.Lock], next.Grant, before, granted);
                 TimeSpan since = next.Grant.Completed - (othersLeft > end ? othersLeft : end);
                 TimeSpan late = since > TimeSpan.Zero ? since : TimeSpan.Zero;
                 OvershootLimit most = limit(
@@ -147,34 +145,30 @@ public static class LeaseChecker
     /// Returns when the last unsuccessful waiter that may have been ahead of <paramref name="grant"/> left the queue. If that is after the
     /// expiry, the overshoot is measured from then, because it was not this client's turn before.
     /// </summary>
-    private static TimeSpan LastToLeave(
-        IEnumerable<LockOperation> gaveUp,
-        LockOperation grant,
-        TimeSpan earliestExpiry,
-        HashSet<string> granted
-    ) =>
+    private static TimeSpan LastToLeave(IEnumerable<LockOperation> gaveUp, LockOperation grant, Tenure expired, HashSet<string> granted) =>
         gaveUp
+            .Where(other => other.Wait > TimeSpan.Zero || granted.Contains(other.Owner))
             .Where(other => !other.Shared || !grant.Shared)
             .Where(other => other.Invoked < grant.Invoked + s_queueing)
             .Where(other => other.Completed <= grant.Completed || other.Invoked + other.Wait <= grant.Completed)
-            .Select(other => BlocksUntil(other, earliestExpiry, granted.Contains(other.Owner)))
+            .Select(other => BlocksUntil(other, expired, granted.Contains(other.Owner)))
             .DefaultIfEmpty(TimeSpan.MinValue)
             .Max();
 
     /// <summary>Returns the latest time at which an unsuccessful waiter can have blocked the waiters behind it.</summary>
     /// <remarks>
-    /// A waiter that was still connected at <paramref name="earliestExpiry"/> may have been granted the lock at the moment of its
-    /// disconnect. No client learns of that lease, and it lasts for its TTL (guarantee 7). Disconnects are common, so the TTL is allowed
+    /// A waiter may have been granted the lock at the moment of its disconnect: after <paramref name="expired"/> ended, or earlier if both
+    /// are shared. No client learns of that lease, and it lasts for its TTL (guarantee 7). Disconnects are common, so the TTL is allowed
     /// only with evidence of such a grant. Otherwise any disconnect would excuse a late expiry.
     /// </remarks>
-    private static TimeSpan BlocksUntil(LockOperation waiter, TimeSpan earliestExpiry, bool wasGranted)
+    private static TimeSpan BlocksUntil(LockOperation waiter, Tenure expired, bool wasGranted)
     {
         if (waiter.Outcome != CallOutcome.Unknown)
         {
             return waiter.Completed;
         }
 
-        bool mayHaveLease = wasGranted && waiter.Completed >= earliestExpiry;
+        bool mayHaveLease = wasGranted && (waiter.Completed >= expired.CertainUntil || (waiter.Shared && expired.Grant.Shared));
         return waiter.Completed + (mayHaveLease && waiter.Ttl > s_queueing ? waiter.Ttl : s_queueing);
     }
 

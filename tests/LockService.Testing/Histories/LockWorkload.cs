@@ -102,7 +102,7 @@ public sealed class LockWorkload(ServiceCaller caller, LockHistory history, Lock
         {
             int number = NextLock(random);
             LockOperation grant = await AcquireAsync(random, number);
-            if (load.LooksForUnreceivedLeases && grant.Outcome == CallOutcome.Unknown && grant.Wait > TimeSpan.Zero)
+            if (load.LooksForUnreceivedLeases && grant.Outcome == CallOutcome.Unknown)
             {
                 looks.Add(LookForUnreceivedLeaseAsync(grant));
             }

@@ -129,6 +129,24 @@ public sealed class LeaseCheckerTests
         Rejected([.. lease, seen, HungUp("c", 400, 990, 990) with { Ttl = Ms(3_000) }]);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1_000)]
+    public void Unreceived_shared_lease_may_outlast_the_shared_lease_beside_which_it_was_granted(int waitMs)
+    {
+        // The lease ended between 1,000 and 1,010 ms; the limit is 5 s.
+        LockOperation holder = Grant("a", 0, 10, 1);
+        LockOperation next = Grant("b", 500, 8_000, 3).After(7_490);
+        var seen = new QueueSighting("l", Ms(900), Ms(910), ["b"]) { Holders = ["c"] };
+        LockOperation gone = HungUp("c", 400, 410, 410) with { Ttl = Ms(3_000), Wait = Ms(waitMs) };
+
+        Accepted(holder.Shared(), next, seen, gone.Shared());
+        Rejected(holder.Shared(), next, gone.Shared());
+        Rejected(holder.Shared(), next, seen, gone.Shared() with { Ttl = Ms(2_000) });
+        Rejected(holder.Shared(), next, seen, gone);
+        Rejected(holder, next, seen, gone.Shared());
+    }
+
     [Fact]
     public void Grant_in_the_transaction_log_is_evidence_of_a_lease_that_its_client_never_received()
     {
