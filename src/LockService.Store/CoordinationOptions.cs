@@ -21,6 +21,9 @@ public sealed record CoordinationOptions
     /// </summary>
     public Func<Stream>? InProcess { get; init; }
 
+    /// <summary>Whether other instances can connect to the server of <see cref="InProcess"/>, as in tests. Default: false.</summary>
+    public bool SharesEmbeddedStore { get; init; }
+
     /// <summary>
     /// Reports whether the disk of the embedded store is full. Returns null while the disk has space. Once it is full, the store frees a
     /// reserve file so that renewals and deletions still succeed, and this returns by how many bytes the data may still grow. Default:

@@ -43,6 +43,7 @@ internal sealed class CoordinationHost : BackgroundService, IAsyncDisposable
             options = options with
             {
                 InProcess = _embedded.Connect,
+                SharesEmbeddedStore = store.Port is not null,
                 DiskHeadroom = () => _embedded.DiskHeadroom,
                 ZooKeeperMegabytes = (int)(store.MaxBytes >> 20),
             };

@@ -38,6 +38,31 @@ public sealed class SharedClockTests
             Assert.InRange(long.Parse(written, CultureInfo.InvariantCulture), time.Now - 1_100, time.Now);
         });
 
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 1_500)]
+    public Task Host_of_the_embedded_store_waits_for_other_instances_only_if_it_shares_the_store(bool isShared, int waitMs) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance host = cluster.StartWithoutSweeps(options =>
+                options with
+                {
+                    InProcess = () => Stream.Null,
+                    SharesEmbeddedStore = isShared,
+                }
+            );
+            SharedClock time = host.Get<SharedClock>();
+            await host.Get<SessionManager>().WaitForClientAsync(default);
+            await cluster.Observer.CreateAsync("/lockservice/clock", "5000000"u8.ToArray());
+            TimeSpan begin = cluster.Now;
+
+            time.Start(() => true);
+            await time.EnsureSynchronizedAsync(default);
+
+            Assert.InRange((cluster.Now - begin).TotalMilliseconds, waitMs, waitMs + ToleranceMs);
+            Assert.InRange(time.Now - 5_000_000, waitMs, waitMs + ToleranceMs);
+        });
+
     [Fact]
     public Task Instance_that_starts_while_no_instance_is_elected_to_write_the_time_agrees_with_the_running_clock() =>
         Scenario.RunAsync(async cluster =>
