@@ -14,6 +14,7 @@ import { eventually, type Service } from "./service.js";
 
 /** The package root, relative to test/dist. */
 const PACKAGE = fileURLToPath(new URL("../..", import.meta.url));
+const TSC = createRequire(import.meta.url).resolve("typescript/bin/tsc");
 
 export function testPackage({ url }: Service): void {
   const readme = readFileSync(join(PACKAGE, "README.md"), "utf8");
@@ -44,7 +45,7 @@ export function testPackage({ url }: Service): void {
     assert(runs > 0 && runs === periods, `The job succeeded ${runs} times in ${periods} periods.`);
   });
 
-  test("the README's programs compile and run in a new project", async () => {
+  test("the README's programs and a CommonJS program compile and run in a new project", async () => {
     const project = mkdtempSync(join(tmpdir(), "lockservice-project-"));
     const run = async (program: string, ...more: string[]) => (await promisify(execFile)(program, more, { cwd: project })).stdout;
     try {
@@ -59,18 +60,21 @@ export function testPackage({ url }: Service): void {
       });
 
       // Type-check the first program against the published declarations, without the types of Node.js.
-      const options = [
-        "--noEmit",
-        "--checkJs",
-        "--strict",
-        "--skipDefaultLibCheck",
-        "--module",
-        "nodenext",
-        "--lib",
-        "es2022,dom,esnext.disposable",
-      ];
-      await run(process.execPath, createRequire(import.meta.url).resolve("typescript/bin/tsc"), ...options, files[0]!);
+      const options = ["--strict", "--skipDefaultLibCheck", "--target", "es2022", "--lib", "es2022,dom,esnext.disposable"];
+      await run(process.execPath, TSC, ...options, "--module", "nodenext", "--noEmit", "--checkJs", files[0]!);
       assert.match(await run(process.execPath, files[0]!), /^Fencing token \d+\nOrder 1\n$/);
+
+      // With `module: commonjs`, TypeScript ignores the package's `exports`.
+      writeFileSync(
+        join(project, "common.cts"),
+        `import { Client } from "lockservice";
+        new Client("${url}").counters.increment("commonjs").then((value) => console.log(String(value)));`,
+      );
+      await run(process.execPath, TSC, ...options, "--module", "commonjs", "common.cts");
+      // Node.js can require an ES module only from 20.19 and 22.12 on.
+      if (Reflect.get(process.features, "require_module")) {
+        assert.equal(await run(process.execPath, "common.cjs"), "1\n");
+      }
 
       // The leader and the worker run until SIGTERM, and must then exit by themselves.
       for (const [file, expected] of [
