@@ -40,3 +40,41 @@ func TestSecondOptionsValueIsAnError(t *testing.T) {
 		}
 	}
 }
+
+func TestURLWithPasswordIsRejectedWithoutShowingAnyPartOfIt(t *testing.T) {
+	t.Parallel()
+	passwords := []string{"secret", "123/secret"}
+	for _, character := range "/?#@,% [:" {
+		passwords = append(passwords, "secret"+string(character)+"secret")
+	}
+	for _, start := range []string{"http://", "", "ftp://", "http:/", "invalid,http://"} {
+		for _, password := range passwords {
+			url := start + "user:" + password + "@host"
+			_, err := lockservice.New(&lockservice.Options{URLs: []string{url}})
+			if err == nil || !strings.Contains(err.Error(), "password") || strings.Contains(err.Error(), "secret") {
+				t.Errorf("%s returned %v", url, err)
+			}
+		}
+	}
+}
+
+func TestEmptyAndDotSegmentsAreNeverSent(t *testing.T) {
+	t.Parallel()
+	c := clientWith(t, lockservice.Options{}, func(*http.Request) (int, string) { return http.StatusForbidden, `{"code":"forbidden"}` })
+	ignore := func(lockservice.Event) error { return nil }
+	for _, segment := range []string{"", ".", ".."} {
+		for i, err := range []error{
+			c.Lock(segment).Watch(ctx, ignore),
+			c.Semaphore(segment).Watch(ctx, ignore),
+			c.Election(segment).Watch(ctx, ignore),
+			c.Group(segment).Watch(ctx, ignore),
+			c.Queue("n").RemoveMessage(ctx, segment, "a reason"),
+			c.Queue("n").Postpone(ctx, segment, 0, ""),
+			errorOf(c.Queue("n").Message(ctx, segment)),
+		} {
+			if err == nil || !strings.Contains(err.Error(), "not a valid name") {
+				t.Errorf("Case %d with %q returned %v", i, segment, err)
+			}
+		}
+	}
+}

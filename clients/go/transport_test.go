@@ -1,6 +1,7 @@
 package lockservice_test
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -112,4 +113,32 @@ func runProxyChild() error {
 		_, _ = client.Counter("n").Get(ctx)
 	}
 	return errorOf(connect("http://locks.invalid").Counter("n").Get(ctx))
+}
+
+func TestStartOfProxyPasswordIsNotTakenForItsPort(t *testing.T) {
+	t.Parallel()
+	for password, expected := range map[string]string{
+		"3/secret":   "percent-encode",
+		"3?secret":   "percent-encode",
+		"3#secret":   "percent-encode",
+		"3%2Fsecret": "127.0.0.1:2",
+	} {
+		child := exec.Command(os.Args[0])
+		child.Env = []string{childMode + "=unusable-proxy", "http_proxy=http://localhost:" + password + "@127.0.0.1:2"}
+		if output, err := child.CombinedOutput(); err != nil || !strings.Contains(string(output), expected) {
+			t.Errorf("%s: %v: %s", password, err, output)
+		}
+	}
+}
+
+func runUnusableProxyChild() error {
+	client, err := lockservice.New(&lockservice.Options{URLs: []string{"http://locks.invalid"}, RetryTimeout: 1})
+	if err != nil {
+		return err
+	}
+	if _, err = client.Counter("n").Increment(ctx, 1); !errors.Is(err, lockservice.ErrUnavailable) {
+		return err
+	}
+	fmt.Println(err)
+	return nil
 }

@@ -6,6 +6,7 @@ import os
 import socket
 import threading
 import time
+import traceback
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
@@ -252,3 +253,27 @@ def test_proxy_is_bypassed_for_loopback_and_no_proxy(monkeypatch: pytest.MonkeyP
     assert proxy_for("http://locks.invalid:8080") == "http://proxy.invalid:3128"
     for host in ("localhost", "LOCALHOST.", "a.localhost", "127.8.0.1", "[::1]", "[::ffff:127.0.0.1]", "a.internal"):
         assert proxy_for(f"http://{host}:8080") is None
+
+
+@pytest.mark.parametrize("start", ["http://", "", "ftp://", "http:/", "invalid,http://"])
+def test_url_with_a_password_is_rejected_without_showing_any_part_of_it(start: str) -> None:
+    for password in ["secret", "123/secret", *(f"secret{character}secret" for character in "/?#@,% [:\uff03")]:
+        text = f"{start}user:{password}@host"
+        for url in (text, text.split(",")):
+            with pytest.raises(ValueError, match="password") as error:
+                Client(url)
+            assert "secret" not in "".join(traceback.format_exception(error.type, error.value, error.tb))
+
+
+@pytest.mark.parametrize("start", ["http://", "", "ftp://"])
+def test_malformed_proxy_url_is_rejected_without_showing_its_password(
+    monkeypatch: pytest.MonkeyPatch, start: str
+) -> None:
+    for password in ["123/secret", *(f"secret{character}secret" for character in "/?#")]:
+        monkeypatch.setenv("http_proxy", f"{start}user:{password}@host")
+        with pytest.raises(ValueError, match="Percent-encode") as error:
+            Client("http://locks.invalid")
+        assert "secret" not in "".join(traceback.format_exception(error.type, error.value, error.tb))
+
+    monkeypatch.setenv("http_proxy", "http://user:123%2Fsecret@host/")
+    Client("http://locks.invalid").close()

@@ -49,6 +49,11 @@ function createAgent(url: URL): http.Agent {
   // `limitConnect` ends the whole attempt.
   const options = { keepAlive: true, autoSelectFamilyAttemptTimeout: CONNECT_TIMEOUT_MS - 100 };
   const proxy = isLoopback(url.hostname) ? "" : getProxyForUrl(url.origin);
+  // A "/", "?" or "#" in a password makes its start look like a port, which an error would show.
+  if (/:\/\/.*[/?#\\].*@/.test(proxy)) {
+    throw new TypeError("the proxy URL is malformed; percent-encode its user name and password");
+  }
+
   if (url.protocol === "https:") {
     return proxy ? new HttpsProxyAgent(proxy, options) : new https.Agent(options);
   }

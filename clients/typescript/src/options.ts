@@ -34,6 +34,11 @@ export function resolveOptions(argument: ClientOptions | ClientOptions["url"]) {
   const isUrl = typeof argument === "string" || argument instanceof URL || Array.isArray(argument);
   const options: ClientOptions = isUrl ? { url: argument } : checkOptions(argument as ClientOptions, OPTION_NAMES);
   const url = options.url ?? environmentVariable("LOCKSERVICE_URL") ?? "http://127.0.0.1:8080";
+  // Check the whole list first: a comma or slash in a password makes its start look like a port, which an error would show.
+  if (String(url).includes("@")) {
+    throw new TypeError("url must not contain a user name or password. Pass an API key in the option key.");
+  }
+
   const urls = (typeof url === "string" ? url.split(",").flatMap((item) => item.trim() || []) : [url].flat()).map(parseBaseUrl);
   if (urls.length === 0) {
     throw new TypeError("url must contain at least one URL.");
@@ -57,8 +62,8 @@ export function resolveOptions(argument: ClientOptions | ClientOptions["url"]) {
 
 function parseBaseUrl(url: string | URL): string {
   const text = url instanceof URL ? url.href : checkString("url", url);
-  if (/^([a-z]+:\/\/)?[^/]*@|[?#]/i.test(text)) {
-    throw new TypeError("url must not contain credentials, a query or a fragment. Pass an API key in the option key.");
+  if (/[?#]/.test(text)) {
+    throw new TypeError("url must not contain a query or a fragment. Pass an API key in the option key.");
   }
 
   if (!/^https?:\/\//i.test(text)) {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { inspect } from "node:util";
 import { Client } from "lockservice";
 import { granted, script } from "./fakes.js";
 
@@ -93,6 +94,20 @@ export function testArguments(): void {
     (client) => client.locks.verify("x", 2 ** 60),
     (client) => client.transaction({ then: [{ setCounter: { counter: "x", value: 2 ** 60 } }] }),
   ];
+
+  test("a URL with a password is rejected without showing any part of it", () => {
+    for (const start of ["http://", "", "ftp://", "http:/", "invalid,http://"]) {
+      for (const password of ["secret", "123/secret", ...[..."/?#@,% [:"].map((character) => `secret${character}secret`)]) {
+        const text = `${start}user:${password}@host`;
+        for (const url of [text, text.split(",")]) {
+          assert.throws(
+            () => new Client(url),
+            (error) => error instanceof TypeError && error.message.includes("password") && !inspect(error).includes("secret"),
+          );
+        }
+      }
+    }
+  });
 
   for (const [type, mistakes] of [
     [TypeError, typeErrors],

@@ -70,6 +70,21 @@ export function testTransport(): void {
 
 /** These tests change the environment, so they cannot run concurrently with others. */
 export function testProxies(): void {
+  test("the start of a proxy's password is not taken for its port", async (context) => {
+    const original = process.env;
+    context.after(() => (process.env = original));
+    const increment = (password: string) => {
+      process.env = { http_proxy: `http://localhost:${password}@127.0.0.1:2` };
+      return new Client({ url: "http://locks.invalid", retryTimeoutMs: 0 }).counters.increment("n");
+    };
+
+    for (const character of "/?#\\") {
+      await assert.rejects(increment(`3${character}secret`), { name: "Unavailable", message: /percent-encode/ });
+    }
+
+    await assert.rejects(increment("3%2Fsecret"), /127\.0\.0\.1:2/);
+  });
+
   for (const casing of ["toLowerCase", "toUpperCase"] as const) {
     test(`${"http_proxy, https_proxy and no_proxy"[casing]()} apply, except to loopback`, async (context) => {
       const seen = new Set<string | undefined>();

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import ipaddress
 import math
+import re
 import urllib.request
 from collections.abc import Iterator, Sequence
 from urllib.parse import unquote, urlsplit
@@ -27,13 +28,16 @@ class Endpoint:
         if not isinstance(url, str):
             raise TypeError(f"The service URL must be a string, but is {url!r}.")
         parts = urlsplit(url)
-        if "@" in parts.netloc or parts.query or parts.fragment:
-            raise ValueError("The service URL must not have credentials, a query or a fragment. Pass key= instead.")
+        if parts.query or parts.fragment:
+            raise ValueError("The service URL must not have a query or a fragment. Pass key= instead.")
         if parts.scheme not in ("http", "https") or not parts.hostname or parts.port == 0:
             raise ValueError(f"The service URL must look like http://host:8080 or https://host, but is {url!r}.")
         self.url = url.rstrip("/")
         self.is_secure = parts.scheme == "https"
         proxy = proxy_for(url)
+        # A "/", "?" or "#" in a password makes its start look like a port, which an error would show.
+        if proxy and re.search("://.*[/?#].*@", proxy):
+            raise ValueError("The proxy URL is malformed. Percent-encode its user name and password.")
         self.proxy = httpx.Proxy(proxy) if proxy else None
         self.failed_at = -math.inf
 
@@ -81,6 +85,16 @@ class Endpoints:
             return min(self.all, key=lambda endpoint: endpoint.failed_at)
         scores = {endpoint: _score(endpoint.url, resource) for endpoint in healthy}
         return max(scores, key=scores.__getitem__)
+
+
+def parse_urls(url: str | Sequence[str]) -> list[Endpoint]:
+    """Parses a sequence of base URLs, or a string that separates them with commas."""
+    urls = [one.strip() for one in url.split(",") if one.strip()] if isinstance(url, str) else list(url)
+    # Check the whole list first: a comma or slash in a password makes its start look like a port, which an error would
+    # show.
+    if any("@" in str(one) for one in urls):
+        raise ValueError("The service URL must not contain a user name or password. Pass an API key with key=.")
+    return [Endpoint(one) for one in urls]
 
 
 def resource_of(path: str) -> str | None:

@@ -13,7 +13,7 @@ from typing import Any, Literal, TypeVar
 from .. import models
 from .._clock import Duration, to_seconds, wait_seconds
 from .._http.credentials import Credentials, FilePath
-from .._http.endpoints import Endpoint, Endpoints
+from .._http.endpoints import Endpoints, parse_urls
 from .._http.messages import keyed_request, with_query
 from .._json import duration_fields, fields, parse
 from ..models import Listing
@@ -86,9 +86,7 @@ class Client:
     ) -> None:
         if url is None:
             url = os.environ.get("LOCKSERVICE_URL") or "http://127.0.0.1:8080"
-        if isinstance(url, str):
-            url = [one.strip() for one in url.split(",") if one.strip()]
-        instances = [Endpoint(one) for one in url]
+        instances = parse_urls(url)
         credentials = Credentials(
             key=key,
             key_file=key_file,

@@ -198,6 +198,20 @@ class TransportTest extends TestService {
     }
 
     @Test
+    void urlWithAPasswordIsRejectedWithoutShowingAnyPartOfIt() {
+        for (String start : List.of("http://", "", "ftp://", "http:/", "invalid,http://")) {
+            for (char character : ",/?#@% [:".toCharArray()) {
+                for (String prefix : List.of("secret", "123")) {
+                    ClientBuilder builder = LockServiceClient.builder().urls(start + "user:" + prefix + character + "secret@host");
+                    String message = assertThrows(IllegalArgumentException.class, builder::build).getMessage();
+                    assertFalse(message.contains("secret"), message);
+                    assertTrue(message.contains("password"), message);
+                }
+            }
+        }
+    }
+
+    @Test
     void hostNameWithAnUnderscoreIsRejectedWithTheReason() {
         ClientBuilder builder = LockServiceClient.builder().urls("http://lock_service:8080");
 
