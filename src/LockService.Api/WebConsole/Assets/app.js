@@ -1,5 +1,6 @@
 // Entry point: routing, navigation and keyboard shortcuts.
 
+import { messageOf } from "./api.js";
 import { config } from "./config.js";
 import { byId, h, show } from "./dom.js";
 import { list } from "./list.js";
@@ -66,23 +67,30 @@ function viewOf(kind, shortcut) {
 /** @param {Event} [event] */
 function open(event) {
   const [path, query] = location.hash.replace(/^#\/?/, "").split("?");
-  const [viewPath, name] = path.split("/").map(decodeURIComponent);
+  const [viewPath, ...segments] = path.replace(/\/$/, "").split("/");
   const view = views.find((candidate) => candidate.path === viewPath) ?? home;
   page?.close();
   for (const dialog of document.querySelectorAll("dialog")) {
     if (dialog.matches(".change")) dialog.close();
   }
 
-  page = new Page(name ?? view.title, new URLSearchParams(query));
-  if (disabled.has(view.path)) {
-    page.open(() => [heading(view.title), empty("This feature is disabled by the setting LockService:DisabledFeatures.")]);
-  } else {
-    page.open(view.open(page, name));
+  try {
+    const name = decodeURIComponent(segments.join("/"));
+    page = new Page(name || view.title, new URLSearchParams(query));
+    if (disabled.has(view.path)) {
+      page.open(() => [heading(view.title), empty("This feature is disabled by the setting LockService:DisabledFeatures.")]);
+    } else {
+      page.open(view.open(page, name));
+    }
+  } catch (e) {
+    page?.close();
+    const problem = e instanceof URIError ? `“${path}” is not percent-encoded correctly. Write % as %25.` : messageOf(e);
+    show(main, heading(view.title), h("p", { class: "problem", role: "alert" }, problem));
   }
 
   menu(view.path);
   if (event) {
-    scrollTo(0, page.top);
+    scrollTo(0, page?.top ?? 0);
     main.focus({ preventScroll: true });
   }
 }

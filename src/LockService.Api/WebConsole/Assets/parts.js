@@ -90,16 +90,21 @@ export const tabs = (texts, pressed, choose) =>
 /** The number of characters that stay visible at the end of a truncated name. */
 const tailLength = 12;
 
+/** The longest name that fits on the two lines of a list's row. It is in UTF-8 bytes, so that wide characters count for more. */
+const maxWrappedBytes = 60;
+
 /**
- * A name that is truncated in the middle if it does not fit, because names such as those of pods differ at the end.
+ * A name that is truncated in the middle if it does not fit, because names such as those of pods differ at the end. Similar names can
+ * differ anywhere, though, so a name of ordinary length wraps instead where the layout allows a second line (see `.wraps` in page.css).
  * @param {string} name
  */
 export function truncated(name) {
   const characters = [...name];
   if (characters.length <= tailLength + 4) return h("span", { class: "truncated" }, h("span", null, name));
+  const wraps = new TextEncoder().encode(name).length <= maxWrappedBytes;
   return h(
     "span",
-    { class: "truncated", title: name },
+    { class: wraps ? "truncated wraps" : "truncated", title: name },
     h("span", null, characters.slice(0, -tailLength).join("")),
     h("span", { class: "tail" }, characters.slice(-tailLength).join("")),
   );
