@@ -98,6 +98,18 @@ public sealed class ZooKeeperProxy : IDisposable
     public Task RewriteNextReply(Func<byte[], byte[]> rewrite, RequestKind kind = RequestKind.Any) =>
         Add(new ProxyFault(ProxyFaultKind.RewriteReply, Matching(kind), rewrite));
 
+    /// <summary>Delivers the reply to the next matching request, and then forwards no request until <see cref="Resume"/>.</summary>
+    public Task StallAfter(Func<ProxiedRequest, bool> request)
+    {
+        return Add(new ProxyFault(ProxyFaultKind.RewriteReply, request, StallRequests));
+
+        byte[] StallRequests(byte[] reply)
+        {
+            Stall(ProxyDirections.ToServer);
+            return reply;
+        }
+    }
+
     /// <summary>Modifies the next connect response. <paramref name="rewrite"/> receives the frame without its length prefix.</summary>
     public Task RewriteNextConnectResponse(Func<byte[], byte[]> rewrite)
     {

@@ -39,6 +39,32 @@ public sealed class MessageEndpointTests(ServiceFixture fixture)
     }
 
     [Fact]
+    [Trait("Category", "Integration")]
+    public async Task Change_returns_504_if_the_store_stalls_after_the_commit()
+    {
+        await using var store = new InMemoryTestServer();
+        using var proxy = new ZooKeeperProxy(store.Port);
+        await using InProcessService service = await InProcessService.StartOnAsync(
+            proxy.ConnectString,
+            "--LockService:StoreDeadlineMs=8000"
+        );
+        await service.ReadyAsync();
+        string body = new('x', 20_000);
+        Response enqueued = await service.Caller.PostAsync($"{_queue}/enqueue", $$"""{"body":"{{body}}"}""");
+        string message = $"{_queue}/messages/{enqueued.Expect(201).Text("messageId")}";
+
+        // A new priority copies the body, whose size distinguishes this write from background writes.
+        _ = proxy.StallAfter(request => request.Bytes > body.Length);
+        Response response = await service.Caller.SendAsync(HttpMethod.Patch, message, """{"priority":9}""");
+
+        proxy.Resume();
+        await service.ReadyAsync();
+        Response listed = await service.Caller.GetAsync($"{_queue}/messages");
+        Assert.Equal(9, (int?)listed.Expect(200).Json["items"]![0]!["priority"]);
+        response.ExpectProblem(504, "outcome-unknown");
+    }
+
+    [Fact]
     public async Task Message_can_be_changed_and_deleted_unless_it_is_leased()
     {
         string id = await EnqueueAsync("""{"body":1,"delayMs":600000}""");
