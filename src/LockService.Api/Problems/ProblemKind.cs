@@ -141,7 +141,7 @@ internal sealed record ProblemKind(string Code, int Status, string Title, string
         ErrorCodes.UnsupportedMediaType,
         415,
         "Unsupported media type",
-        "The request body must be JSON in UTF-8, sent with Content-Type: application/json."
+        "The request body must be JSON in UTF-8, sent with Content-Type: application/json. With curl, use --json instead of -d."
     );
 
     internal static readonly ProblemKind IdempotencyMismatch = new(

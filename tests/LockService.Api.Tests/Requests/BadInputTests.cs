@@ -240,8 +240,16 @@ public sealed class BadInputTests(ServiceFixture fixture) : IClassFixture<Servic
     [InlineData("application/xml")]
     [InlineData("application/json; charset=utf-16")]
     [InlineData("nonsense")]
-    public async Task Body_with_another_content_type_is_rejected(string contentType) =>
-        await RefusedAsync(() => fixture.Caller.PostAsync(Acquire, "{}", ("Content-Type", contentType)), 415, "unsupported-media-type");
+    public async Task Body_with_another_content_type_is_rejected(string contentType)
+    {
+        Response response = await RefusedAsync(
+            () => fixture.Caller.PostAsync(Acquire, "{}", ("Content-Type", contentType)),
+            415,
+            "unsupported-media-type"
+        );
+
+        Assert.Contains("--json", response.Text("detail"), StringComparison.Ordinal);
+    }
 
     [Fact]
     public async Task A_message_beyond_256_KiB_is_too_large()

@@ -1,3 +1,10 @@
+using System.Net.Sockets;
+using LockService.Api.Requests;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Hosting.Internal;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Logging.Testing;
 using Xunit;
 
 namespace LockService.Api.Tests.Requests;
@@ -120,6 +127,44 @@ public sealed class CommonHttpRulesMiddlewareTests(ServiceFixture fixture)
         Response response = await fixture.Caller.PostAsync($"/v1/locks/{Guid.NewGuid()}/acquire", body, headers);
 
         Assert.Equal(30_000, response.Expect(200).Number("ttlMs"));
+    }
+
+    [Theory]
+    [InlineData("/messages/..")]
+    [InlineData("/messages/..?reason=test")]
+    [InlineData("/messages/.")]
+    [InlineData("/")]
+    public async Task DELETE_with_a_trailing_slash_is_rejected_and_deletes_nothing(string suffix)
+    {
+        string queue = $"/v1/queues/team%2F{Guid.NewGuid():n}";
+        (await fixture.Caller.PostAsync($"{queue}/enqueue/", """{"body":1}""")).Expect(201);
+
+        // Like curl, Uri removes dot segments.
+        string shortened = new Uri(fixture.Service.Address, queue + suffix).PathAndQuery;
+        Response response = await fixture.Caller.SendAsync(HttpMethod.Delete, shortened, null);
+
+        response.ExpectProblem(400, "invalid-request").ExpectErrors("path");
+        (await fixture.Caller.GetAsync($"{queue}/")).Expect(200);
+        (await fixture.Caller.SendAsync(HttpMethod.Delete, $"{queue}?reason=a/", null)).Expect(204);
+    }
+
+    [Fact]
+    public async Task Reset_of_an_outgoing_connection_is_a_server_error()
+    {
+        var reset = new IOException("The read failed.", new SocketException((int)SocketError.ConnectionReset));
+        var log = new FakeLogger<ProblemMapper>();
+        var middleware = new CommonHttpRulesMiddleware(
+            _ => throw reset,
+            new ProblemMapper(log),
+            new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance),
+            NullLogger<CommonHttpRulesMiddleware>.Instance
+        );
+        var context = new DefaultHttpContext();
+
+        await middleware.InvokeAsync(context);
+
+        Assert.Equal((500, LogLevel.Error), (context.Response.StatusCode, log.LatestRecord.Level));
+        Assert.Same(reset, log.LatestRecord.Exception);
     }
 
     [Fact]
