@@ -1,12 +1,15 @@
+using LockService.Recipes.Testing;
 using LockService.Store.Sessions;
 using LockService.Testing;
 using LockService.ZooKeeper;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Logging.Testing;
 using Xunit;
 
 namespace LockService.Store.Tests.Sessions;
 
-/// <summary>Tests from when <see cref="SessionManager"/> counts an outage, and which servers it uses.</summary>
+/// <summary>Tests from when <see cref="SessionManager"/> counts an outage, what it logs, and which servers it uses.</summary>
 public sealed class SessionManagerTests(ZooKeeperFixture zookeeper) : IClassFixture<ZooKeeperFixture>
 {
     [Fact]
@@ -31,6 +34,29 @@ public sealed class SessionManagerTests(ZooKeeperFixture zookeeper) : IClassFixt
         proxy.Resume();
 
         await Eventually.TrueAsync("the outage is counted", () => sessions.Outages.Total - before > TimeSpan.FromSeconds(1));
+    }
+
+    [Fact]
+    public async Task Session_that_replaces_an_expired_session_is_logged_once()
+    {
+        using ZooKeeperProxy proxy = zookeeper.NewProxy();
+        var log = new FakeLogCollector();
+        using ILoggerFactory logs = log.NewFactory();
+        var options = new CoordinationOptions
+        {
+            ZooKeeper = ConnectString.Parse(proxy.ConnectString),
+            SessionTimeout = TimeSpan.FromSeconds(30),
+        };
+        await using var sessions = SessionManager.Connect(options, TimeProvider.System, logs);
+        await Eventually.TrueAsync("the instance is ready", () => sessions.IsReady);
+        ZooKeeperClient first = sessions.Current;
+
+        await zookeeper.Server.KillSessionAsync(first);
+
+        await Eventually.TrueAsync("the instance is ready again", () => sessions.Current != first && sessions.IsReady);
+        FakeLogRecord line = Assert.Single(log.GetSnapshot(), record => record.Message.Contains("new session", StringComparison.Ordinal));
+        Assert.Equal(LogLevel.Information, line.Level);
+        Assert.EndsWith($"0x{sessions.Current.SessionId:x}", line.Message, StringComparison.Ordinal);
     }
 
     /// <summary>The ensemble's configuration lists only plaintext ports, where a TLS handshake would fail.</summary>
