@@ -17,6 +17,9 @@ public sealed record LockServiceOptions
     /// <summary>The environment variable for a file that contains the API key. Used only if <see cref="KeyVariable"/> is not set.</summary>
     public const string KeyFileVariable = "LOCKSERVICE_KEY_FILE";
 
+    internal const string UserInfoError =
+        $"The service URL must not contain a user name or password ('@'). Use an API key, as in {KeyVariable}.";
+
     /// <summary>The comma-separated URLs from the environment or the configuration.</summary>
     private string? _urlList;
     private Uri? _firstListedUrl;
@@ -25,8 +28,9 @@ public sealed record LockServiceOptions
     public LockServiceOptions() => SetUrlList(Variable(UrlVariable));
 
     /// <summary>
-    /// The service's base URL, which may have a path. Default: the first URL in <c>LOCKSERVICE_URL</c>, or <c>http://127.0.0.1:8080</c>. Unless
-    /// you set this property, the client also uses the further URLs in that variable, or in the setting <c>Url</c> that replaces it.
+    /// The service's base URL, which may have a path, but no user name or password. Default: the first URL in <c>LOCKSERVICE_URL</c>, or
+    /// <c>http://127.0.0.1:8080</c>. Unless you set this property, the client also uses the further URLs in that variable, or in the
+    /// setting <c>Url</c> that replaces it.
     /// </summary>
     public Uri Url { get; set; }
 
@@ -112,7 +116,7 @@ public sealed record LockServiceOptions
     /// <summary>Describes the options for logs, with the API key redacted.</summary>
     public override string ToString()
     {
-        string url = Url is { IsAbsoluteUri: true } ? Instances.Describe(Url) : "(invalid)";
+        string url = Url is { IsAbsoluteUri: true } && !HasUserInfo(Url.OriginalString) ? Instances.Describe(Url) : "(invalid)";
         string key = Key is null ? "(none)" : "(redacted)";
         return $"LockServiceOptions {{ Url = {url}, Key = {key}, Owner = {Owner}, RetryTimeout = {RetryTimeout} }}";
     }
@@ -128,10 +132,7 @@ public sealed record LockServiceOptions
     {
         foreach (Uri url in AllUrls)
         {
-            if (url is not { IsAbsoluteUri: true, Scheme: "http" or "https" })
-            {
-                throw new ArgumentException($"The service URL must begin with http:// or https://, but is '{url}'.");
-            }
+            ThrowIfInvalidUrl(url);
         }
 
         if (ClientKeyFile is not null && ClientCertificateFile is null)
@@ -143,8 +144,30 @@ public sealed record LockServiceOptions
         ArgumentOutOfRangeException.ThrowIfGreaterThan(RetryTimeout, TimeSpan.FromHours(1));
     }
 
+    internal static void ThrowIfInvalidUrl(Uri? url)
+    {
+        if (HasUserInfo(url?.OriginalString))
+        {
+            throw new ArgumentException(UserInfoError);
+        }
+
+        if (url is not { IsAbsoluteUri: true, Scheme: "http" or "https" })
+        {
+            throw new ArgumentException($"The service URL must begin with http:// or https://, but is '{url}'.");
+        }
+    }
+
+    /// <summary>Whether a URL may have a user name or password. <see cref="Uri.UserInfo"/> misses a password with '/', '?' or '#'.</summary>
+    internal static bool HasUserInfo(string? url) => url.AsSpan().Contains('@');
+
+    /// <summary>
+    /// Splits a comma-separated list. A password may contain commas, and errors would quote its parts. So a list with a password becomes
+    /// a placeholder, which <see cref="ThrowIfInvalidUrl"/> rejects unless the application sets another URL.
+    /// </summary>
     internal static string[] SplitUrls(string? list) =>
-        (list ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        HasUserInfo(list)
+            ? ["http://redacted@invalid"]
+            : (list ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
     internal static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 }

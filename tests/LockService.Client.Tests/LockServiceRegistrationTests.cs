@@ -47,6 +47,8 @@ public sealed class LockServiceRegistrationTests(ServiceFixture service) : IClas
     [InlineData("Url=locks:8080", "'locks:8080'")]
     [InlineData("Url=10.0.0.1:8080", "LockService:Url")]
     [InlineData("Url=http://a,ftp://b", "ftp://b")]
+    [InlineData("Url=http://user:secret/@a", "password")]
+    [InlineData("Url:0=http://user:secret,@a", "password")]
     [InlineData("OtherUrls=http://b", "LockService:OtherUrls")]
     [InlineData("OtherUrls:0=http://b", "LockService:Url")]
     [InlineData("RetryTimeout=30s", "00:00:30")]
@@ -61,6 +63,7 @@ public sealed class LockServiceRegistrationTests(ServiceFixture service) : IClas
         OptionsValidationException failure = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
 
         Assert.Contains(expected, failure.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -57,7 +57,7 @@ internal sealed class Instances(IReadOnlyList<Uri> all, TimeProvider clock)
     /// <summary>Appends a path such as <c>/v1/locks</c> to a base URL, which may have a path of its own.</summary>
     internal static Uri Resolve(Uri instance, string path) => new($"{Describe(instance).TrimEnd('/')}{path}");
 
-    /// <summary>Returns a base URL without its user name and password, for messages and logs.</summary>
+    /// <summary>Returns a base URL with only its scheme, host, port and path.</summary>
     internal static string Describe(Uri instance) =>
         instance.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped);
 

@@ -87,11 +87,52 @@ public sealed class TransportTests : IDisposable
         Assert.Equal(1_800_000_000_000_000_002, (await client.Counters.IncrementAsync("large", 1_800_000_000_000_000_001)).Value);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData(".")]
+    [InlineData("..")]
+    public async Task Message_id_that_would_change_the_path_is_rejected_before_it_is_sent(string id)
+    {
+        await using LockServiceClient client = _service.NewClient("http://service");
+
+        await Assert.ThrowsAsync<ArgumentException>("messageId", () => client.Queues.Messages.RemoveAsync("q", id));
+        await Assert.ThrowsAsync<ArgumentException>("messageId", () => client.Queues.Messages.GetAsync("q", id));
+        await Assert.ThrowsAsync<ArgumentException>("messageId", () => client.Queues.Messages.ChangeAsync("q", id, new()));
+        Assert.Empty(_service.Addresses);
+    }
+
+    [Theory]
+    [InlineData("http://user:secret@service")]
+    [InlineData("http://secret@service")]
+    [InlineData("http://user:123/secret@service")]
+    [InlineData("http://user:#secret@service")]
+    [InlineData("ftp://user:secret@service")]
+    [InlineData("user:secret@service")]
+    public void URL_with_a_password_is_rejected_without_showing_it(string url)
+    {
+        LockServiceOptions[] invalid = [new() { Url = new Uri(url) }, new() { OtherUrls = [new Uri(url)] }];
+
+        Assert.All(invalid, options =>
+        {
+            ArgumentException failure = Assert.Throws<ArgumentException>(() => new LockServiceClient(options));
+            Assert.Contains("password", failure.Message, StringComparison.Ordinal);
+            Assert.DoesNotContain("secret", $"{failure.Message} {options}", StringComparison.Ordinal);
+        });
+    }
+
+    [Fact]
+    public void Proxy_URL_that_errors_quote_has_no_password()
+    {
+        var proxy = new LoopbackBypassProxy(new WebProxy("http://user:secret@proxy:3128"));
+
+        Assert.Equal("http://proxy:3128/", $"{proxy.GetProxy(new Uri("https://service"))}");
+    }
+
     [Fact]
     public async Task Secrets_do_not_appear_in_strings_JSON_errors_or_logs()
     {
         var logger = new FakeLogger<LockServiceClient>();
-        await using LockServiceClient client = _service.NewClient("http://user:secret@service", logger);
+        await using LockServiceClient client = _service.NewClient("http://service", logger);
         using var giveUp = new CancellationTokenSource();
         _service.Next = async (_, _) =>
         {
@@ -114,7 +155,7 @@ public sealed class TransportTests : IDisposable
             message,
             JsonSerializer.Serialize(message),
             new PutConfigOperation { LeaseId = "secret" },
-            Assert.Throws<ArgumentException>(() => new LockServiceClient(options with { Key = "secret\n" })),
+            Assert.Throws<ArgumentException>(() => new LockServiceClient(new LockServiceOptions { Key = "secret\n" })),
             Assert.IsType<LockServiceException>(cancelled.InnerException),
             Assert.Single(logger.Collector.GetSnapshot()).Message,
         ];
