@@ -53,7 +53,8 @@ internal static class CommonOptions
         }
         catch (JsonException e)
         {
-            throw new ArgumentException($"{what} is not valid JSON. A string needs double quotes, as in '\"hello\"'. {e.Message}");
+            string position = $"line {e.LineNumber + 1}, byte {e.BytePositionInLine + 1}";
+            throw new ArgumentException($"{what} is not valid JSON at {position}. A string needs double quotes, as in '\"hello\"'.");
         }
     }
 
@@ -72,6 +73,12 @@ internal static class CommonOptions
 
     private static Uri[]? ParseUrls(ArgumentResult result)
     {
+        if (LockServiceOptions.HasUserInfo(result.Tokens[0].Value))
+        {
+            result.AddError(LockServiceOptions.UserInfoError);
+            return null;
+        }
+
         string[] urls = LockServiceOptions.SplitUrls(result.Tokens[0].Value);
         if (urls.Length > 0 && urls.All(text => Uri.TryCreate(text, UriKind.Absolute, out Uri? url) && url.Scheme is "http" or "https"))
         {

@@ -31,6 +31,7 @@ internal static class ServeCommand
                 )
                 {
                     Uri url = parsed.GetValue(CommonOptions.Url)?.FirstOrDefault() ?? new LockServiceOptions().Url;
+                    LockServiceOptions.ThrowIfInvalidUrl(url);
                     settings.Add($"--urls={url.GetLeftPart(UriPartial.Authority)}");
                     if (url.AbsolutePath != "/")
                     {

@@ -46,8 +46,19 @@ public sealed class HelpPageAndUsageErrorTests
     [InlineData("lock", "a command is required.\nCommands of 'lockctl lock': acquire, renew, release, force-release,")]
     [InlineData("lock acquire --frobnicate 3 report", "unknown option '--frobnicate'.")]
     [InlineData("queue enqueue a 1 --priority high", "high")]
+    [InlineData("queue messages a --state redy", "\n  'ready'\n  'delayed'")]
+    [InlineData("completion bsh", "\n  'bash'")]
     public void Usage_error_names_the_mistake_and_lists_the_known_commands(string commandLine, string expected) =>
         Assert.Contains(expected, UsageError.Describe(s_root.Parse(commandLine)), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("hello", "line 1, byte 1")]
+    [InlineData("{\n  a", "line 2, byte 3")]
+    public void Invalid_JSON_is_reported_with_its_position_and_without_the_parsers_text(string text, string position) =>
+        Assert.Equal(
+            $"The body is not valid JSON at {position}. A string needs double quotes, as in '\"hello\"'.",
+            Assert.Throws<ArgumentException>(() => CommonOptions.ParseJson(text, "The body")).Message
+        );
 
     private static IEnumerable<Command> Tree(Command command) => command.Subcommands.SelectMany(Tree).Prepend(command);
 

@@ -241,6 +241,9 @@ public sealed class RunCommandTests(ServiceFixture service) : IDisposable
     [Theory]
     [InlineData("no-such-program", 127, "lockctl: no-such-program: command not found")]
     [InlineData("./no-such-program", 127, "lockctl: ./no-such-program: no such file")]
+    [InlineData("echo a", 127, "lockctl: echo a: command not found. To run a shell command line, put 'sh -c' before it.")]
+    [InlineData("/bin/echo a", 127, "lockctl: /bin/echo a: no such file. To run a shell command line, put 'sh -c' before it.")]
+    [InlineData("ls|wc", 127, "lockctl: ls|wc: command not found. To run a shell command line, put 'sh -c' before it.")]
     [InlineData("/etc/passwd", 126, "lockctl: /etc/passwd: Permission denied")]
     public async Task Program_that_cannot_start_is_reported_like_in_a_shell(string program, int expected, string message)
     {

@@ -24,6 +24,22 @@ public sealed class UrlListTests(ServiceFixture service)
         Assert.Equal(0, await lockctl.EndAsync());
     }
 
+    [Theory]
+    [InlineData("http://user:secret@127.0.0.1:1", "status")]
+    [InlineData("http://user:secret/@127.0.0.1:1", "status")]
+    [InlineData("user:secret,@127.0.0.1:1", "status")]
+    [InlineData("user:secret@127.0.0.1:1", "serve --memory")]
+    [InlineData(Down, "status --url http://user:secret/@127.0.0.1:1")]
+    [InlineData(Down, "run a --url http://user:secret@127.0.0.1:1 true")]
+    public async Task URL_with_a_password_is_rejected_without_showing_it(string variable, string command)
+    {
+        await using var lockctl = Lockctl.Start(new Uri(Down), [$"LOCKSERVICE_URL={variable}"], command.Split(' '));
+
+        Assert.Equal(ExitCodes.Failed, await lockctl.EndAsync());
+        Assert.Contains("user name or password", await lockctl.Errors, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", await lockctl.Errors, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Command_gives_up_the_connect_to_a_dead_host_before_the_attempt_times_out()
     {
