@@ -70,6 +70,7 @@ internal sealed class OperationDetailsFilter : IOperationFilter
             else if (response.Content?.TryGetValue(RawBodyMetadata.Unknown, out OpenApiMediaType? bytes) == true)
             {
                 bytes.Example = examples.Replies[operation.OperationId!];
+                response.Description = "The value, with the bytes and the content type that were stored.";
             }
             else if (response.Content?.TryGetValue(EventStream.ContentType, out OpenApiMediaType? events) == true)
             {

@@ -40,7 +40,7 @@ internal sealed class ConfigValueResult(ConfigValue value, string tag) : IResult
 
     public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder)
     {
-        builder.Metadata.Add(new ProducesResponseTypeMetadata(StatusCodes.Status200OK, typeof(RawBodyRequest), [RawBodyMetadata.Unknown]));
+        builder.Metadata.Add(new ProducesResponseTypeMetadata(StatusCodes.Status200OK, typeof(Stream), [RawBodyMetadata.Unknown]));
         builder.Metadata.Add(HeaderMetadata.ETag);
         builder.Metadata.Add(new HeaderMetadata(VersionHeader, "The version number, starting at 1 when the key is created."));
     }
