@@ -71,6 +71,7 @@ haproxy.org/backend-config-snippet: |
   timeout connect 2s
   option redispatch 1
   option httpchk
+  http-check connect default proto h1 alpn http/1.1
   http-check send meth GET uri /readyz ver HTTP/1.1 hdr Host localhost
   timeout check 2s
   default-server check inter 500ms fall 2 rise 1

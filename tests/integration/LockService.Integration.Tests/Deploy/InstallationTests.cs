@@ -1,4 +1,5 @@
 using System.Reflection;
+using LockService.Testing;
 using Xunit;
 
 namespace LockService.Integration.Tests.Deploy;
@@ -36,6 +37,15 @@ public sealed class InstallationTests
 
     [Fact]
     public Task HAProxy_accepts_its_configuration() => Shell.RunAsync("haproxy.sh");
+
+    [Theory]
+    [InlineData(ShippedProxy.HAProxy)]
+    [InlineData(ShippedProxy.Shards)]
+    [InlineData(ShippedProxy.Nginx)]
+    public Task Shipped_proxy_reaches_an_HTTPS_instance(string file) => Shell.RunAsync("proxy-tls.sh", file);
+
+    [Fact]
+    public Task Ingress_of_the_Helm_chart_reaches_an_HTTPS_instance() => Shell.RunAsync("proxy-tls.sh", "ingress");
 
     [Fact]
     public Task Scripts_pass_shellcheck_and_those_for_users_are_POSIX() => Shell.RunAsync("shellcheck.sh");
