@@ -39,6 +39,7 @@ libfaketime              /usr/lib/*/faketime/libfaketimeMT.so.1
 tzdata                   /usr/share/zoneinfo/Etc
 prometheus               promtool
 haproxy                  /usr/sbin/haproxy
+caddy                    caddy
 nginx-light              /usr/sbin/nginx
 systemd                  systemd-analyze
 openssl                  openssl

@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using System.Security.Claims;
 using System.Text.Encodings.Web;
 using System.Text.Json;
@@ -26,7 +27,10 @@ internal sealed class TokenAuthenticationHandler(
 {
     internal const string SchemeName = "Token";
 
-    /// <summary>How long a request waits for the identity provider before it gets 503.</summary>
+    /// <summary>The largest HTTP/2 body that waits for the provider. It is small, because its sender is not yet authenticated.</summary>
+    private const int MaxBufferedBytes = 16 * 1024;
+
+    /// <summary>How long a request waits for the identity provider, and before that for its HTTP/2 body, until it gets 503.</summary>
     private static readonly TimeSpan s_providerTimeout = TimeSpan.FromSeconds(2.5);
 
     internal static void Configure(JwtBearerOptions bearer, IOptions<AccessOptions> access, TokenConfigurationManager keys)
@@ -69,7 +73,14 @@ internal sealed class TokenAuthenticationHandler(
         bool lacksKey = tried is null || result.Failure is SecurityTokenInvalidSignatureException;
         if (lacksKey && access.Value.TokenAuthority is not null && token.ValidTo > TimeProvider.GetUtcNow().UtcDateTime)
         {
-            bool isRefreshed = await TryRefreshKeysAsync();
+            Task<bool> refresh = provider.RefreshAsync();
+            if (!refresh.IsCompleted && HttpProtocol.IsHttp2(Request.Protocol) && !await TryBufferBodyAsync())
+            {
+                string reason = $"The token's key {Quote(token.Kid)} is being fetched, and the request's body is too large or unfinished.";
+                return CredentialRejection.Fail(Context, reason, isUndecided: true);
+            }
+
+            bool isRefreshed = await WaitForKeysAsync(refresh);
             if (!ReferenceEquals(provider.Current, tried))
             {
                 result = await base.HandleAuthenticateAsync();
@@ -166,11 +177,38 @@ internal sealed class TokenAuthenticationHandler(
         }
     }
 
-    private async Task<bool> TryRefreshKeysAsync()
+    /// <summary>
+    /// Receives a small HTTP/2 body without consuming it. While the request waits, unread bytes would use up the flow-control window that
+    /// all requests on the connection share.
+    /// </summary>
+    /// <returns>False if the body is too large, or did not arrive in time.</returns>
+    private async Task<bool> TryBufferBodyAsync()
+    {
+        using var timeout = new CancellationTokenSource(s_providerTimeout, TimeProvider);
+        try
+        {
+            ReadResult read = await Request.BodyReader.ReadAtLeastAsync(MaxBufferedBytes + 1, timeout.Token);
+            if (read.Buffer.Length > MaxBufferedBytes)
+            {
+                // Discard the bytes, which would otherwise stay in memory until the client has read the response.
+                Request.BodyReader.AdvanceTo(read.Buffer.End);
+                return false;
+            }
+
+            Request.BodyReader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+            return true;
+        }
+        catch (Exception e) when (e is OperationCanceledException or IOException)
+        {
+            return false;
+        }
+    }
+
+    private async Task<bool> WaitForKeysAsync(Task<bool> refresh)
     {
         try
         {
-            return await provider.RefreshAsync().WaitAsync(s_providerTimeout, TimeProvider, Context.RequestAborted);
+            return await refresh.WaitAsync(s_providerTimeout, TimeProvider, Context.RequestAborted);
         }
         catch (TimeoutException)
         {

@@ -34,7 +34,7 @@ internal static class GuardSetup
             services.GetRequiredService<TimeProvider>(),
             services.GetRequiredService<ILogger<UnreadResponseLimiter>>()
         ));
-        builder.Services.AddSingleton<LargeBodyLimiter>();
+        builder.Services.AddSingleton<RequestBodyLimiter>();
         builder.Services.AddSingleton(services => new AuditFile(
             services.GetOptions<GuardOptions>().AuditFile!,
             (long)services.GetOptions<GuardOptions>().AuditFileMegabytes << 20

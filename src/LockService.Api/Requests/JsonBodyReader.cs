@@ -46,7 +46,6 @@ internal static class JsonBodyReader<T>
         T? body = new();
         if (request.HttpContext.Features.Get<IHttpRequestBodyDetectionFeature>() is not { CanHaveBody: false })
         {
-            PipeReader reader = request.BodyReader;
             ReadResult read = await RawBodyReader.ReadToEndAsync(request, MaxBytes, ProblemMapper.BodyTooLarge, cancellationToken);
             try
             {
@@ -57,7 +56,7 @@ internal static class JsonBodyReader<T>
             {
                 // Release the buffer even if the body is rejected. Otherwise Kestrel closes the connection after the response, without
                 // telling the client.
-                reader.AdvanceTo(read.Buffer.End);
+                RawBodyReader.Release(request, read);
             }
         }
 

@@ -5,6 +5,7 @@ using LockService.Api.Settings;
 using LockService.Store.Background;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.Options;
 
 namespace LockService.Api.Requests;
@@ -13,6 +14,7 @@ namespace LockService.Api.Requests;
 /// Adds a problem details body to the errors that Kestrel returns without running any middleware, such as for a malformed request line,
 /// <c>%00</c> in a path or oversized headers. The diagnostic event that Kestrel raises before such a response is the only hook.
 /// </summary>
+/// <remarks>On HTTP/2 these errors have no body: bytes outside a frame would break the connection for all its requests.</remarks>
 internal sealed class KestrelProblemWriter(DiagnosticListener diagnostics, BackgroundWork background, IOptions<ServerOptions> options)
     : IHostedService,
         IObserver<KeyValuePair<string, object?>>,
@@ -34,6 +36,7 @@ internal sealed class KestrelProblemWriter(DiagnosticListener diagnostics, Backg
     {
         if (
             value.Value is IFeatureCollection features
+            && features.Get<IHttp2StreamIdFeature>() is null
             && features.Get<IBadRequestExceptionFeature>()?.Error is BadHttpRequestException error
             && features.Get<IHttpResponseFeature>() is { HasStarted: false } response
             && features.Get<IHttpResponseBodyFeature>() is { } body

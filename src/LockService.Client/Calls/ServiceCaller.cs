@@ -18,7 +18,7 @@ internal sealed partial class ServiceCaller : IDisposable
     /// <summary>How long an attempt or a stream may be silent. A healthy instance sends a response or a heartbeat within 3 s.</summary>
     internal static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(8);
 
-    /// <summary>The service can make a large upload wait, which would use up the flow-control window of a shared connection.</summary>
+    /// <summary>A large upload would delay the other requests on a shared connection, and on HTTP/2 it cannot wait for a slot at the service.</summary>
     private const int MaxSharedBodyBytes = 16 * 1024;
 
     private static readonly TimeSpan s_withdrawalTime = TimeSpan.FromSeconds(2);

@@ -2,6 +2,11 @@ using System.Buffers.Text;
 using System.Net;
 using LockService.Api.Access;
 using LockService.Testing;
+using Microsoft.AspNetCore.Authentication.JwtBearer;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Time.Testing;
@@ -132,6 +137,70 @@ public sealed class SigningKeyRefresherTests : IDisposable
         Assert.Contains(_provider.Issuer, _log.LatestRecord.Message, StringComparison.Ordinal);
     }
 
+    /// <summary>Unread bodies would use up the flow-control window of their connection, and so stall all other requests on it.</summary>
+    [Fact]
+    [Trait("Category", "Integration")]
+    public async Task HTTP_2_requests_do_not_wait_for_a_new_key_with_unread_bodies()
+    {
+        const string claims = """{"iss":"https://login.example","scope":"use:*"}""";
+        using var known = new TokenIssuer("k1");
+        using var added = new TokenIssuer("k2");
+        _provider.KeySet = known.KeySet;
+        var leftover = new LeftoverBody();
+        _clock.SetUtcNow(TimeProvider.System.GetUtcNow());
+        await using InProcessService service = await InProcessService.StartOnAsync(
+            "",
+            [
+                InProcessService.WithHttp2,
+                "LockService:TokenAuthority=https://login.example",
+                $"LockService:TokenAudience={TokenIssuer.Audience}",
+            ],
+            secure: null,
+            services =>
+                services
+                    .AddSingleton(_ => _keys)
+                    .AddSingleton<IStartupFilter>(leftover)
+                    .Configure<JwtBearerOptions>(TokenAuthenticationHandler.SchemeName, bearer => bearer.TimeProvider = _clock)
+        );
+        await service.ReadyAsync();
+        await _keys.RefreshAsync();
+        var published = new TaskCompletionSource();
+        (_provider.KeySet, _provider.Delay) = ($$"""{"keys":[{{known.Key}},{{added.Key}}]}""", published.Task);
+        _clock.Advance(SigningKeyRefresher.Pause);
+
+        Task<Response>[] small = [.. Enumerable.Range(0, 100).Select(_ => IncrementAsync(added, 10_000))];
+        Task<Response> large = IncrementAsync(added, 20_000);
+
+        (await Eventually.CompletesAsync("another request is served", IncrementAsync(known, 10_000))).Expect(200);
+        (await Eventually.CompletesAsync("the large body is rejected", large)).ExpectProblem(503, "authentication-unavailable");
+        Assert.InRange(await Eventually.CompletesAsync("the rejected request has ended", leftover.Bytes), 0, 20_000 - (16 * 1024));
+        published.SetResult();
+        Assert.All(await Task.WhenAll(small), response => response.Expect(200));
+
+        Task<Response> IncrementAsync(TokenIssuer issuer, int bytes) =>
+            new Caller(service.Http2).PostAsync("/v1/counters/a/increment", "{}".PadRight(bytes), issuer.HeaderWith(claims));
+    }
+
+    /// <summary>Measures how much of its body a rejected request leaves in memory until the client reads the response.</summary>
+    private sealed class LeftoverBody : IStartupFilter
+    {
+        private readonly TaskCompletionSource<long> _bytes = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        internal Task<long> Bytes => _bytes.Task;
+
+        public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app => next(app.Use(MeasureAsync));
+
+        private async Task MeasureAsync(HttpContext context, RequestDelegate next)
+        {
+            await next(context);
+            if (context.Response.StatusCode == StatusCodes.Status503ServiceUnavailable && context.Request.ContentLength > 0)
+            {
+                context.Request.BodyReader.CancelPendingRead();
+                _bytes.TrySetResult((await context.Request.BodyReader.ReadAsync()).Buffer.Length);
+            }
+        }
+    }
+
     private sealed class Provider : HttpMessageHandler
     {
         internal Provider()
@@ -148,12 +217,16 @@ public sealed class SigningKeyRefresherTests : IDisposable
 
         internal int Fetches { get; private set; }
 
-        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        /// <summary>No response is sent before this task has completed.</summary>
+        internal Task Delay { get; set; } = Task.CompletedTask;
+
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
+            await Delay.WaitAsync(cancellationToken);
             bool isDiscovery = request.RequestUri!.AbsolutePath == "/.well-known/openid-configuration";
             Fetches += isDiscovery ? 0 : 1;
             string body = isDiscovery ? $$"""{"issuer":"{{Issuer}}","jwks_uri":"{{KeysUrl}}"}""" : KeySet;
-            return Task.FromResult(new HttpResponseMessage(HttpStatusCode.OK) { Content = new StringContent(body) });
+            return new HttpResponseMessage(HttpStatusCode.OK) { Content = new StringContent(body) };
         }
     }
 }

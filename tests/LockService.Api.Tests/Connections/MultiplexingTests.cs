@@ -39,4 +39,22 @@ public sealed class MultiplexingTests
 
         Assert.All(await Task.WhenAll(waiting), granted => granted.Expect(200));
     }
+
+    [Fact]
+    [Trait("Category", "Integration")]
+    public async Task Request_that_Kestrel_rejects_does_not_break_the_other_requests_on_its_connection()
+    {
+        await using InProcessService service = await InProcessService.StartOnAsync("", InProcessService.WithHttp2);
+        await service.ReadyAsync();
+        var client = new Caller(service.Http2);
+        (await client.PostAsync("/v1/locks/a/acquire", """{"ttlMs":600000}""")).Expect(200);
+        Task<Response> waiting = client.PostAsync("/v1/locks/a/acquire", """{"waitMs":600000}""");
+        await Eventually.TrueAsync("the request waits", async () => (await client.GetAsync("/v1/locks/a")).Number("queueLength") == 1);
+        (string, string)[] tooMany = [.. Enumerable.Range(0, 150).Select(index => ($"X-{index}", "1"))];
+
+        (await Eventually.CompletesAsync("the request is rejected", client.GetAsync("/v1/status", tooMany))).Expect(431);
+
+        (await client.SendAsync(HttpMethod.Delete, "/v1/locks/a", null)).Expect(204);
+        (await waiting).Expect(200);
+    }
 }

@@ -1,14 +1,18 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
+using LockService.Api.Limits;
 using LockService.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace LockService.Api.Tests.Limits;
 
 /// <summary>Request bodies are buffered in memory until they are complete, so slow uploads need limits.</summary>
-public sealed class LargeBodyLimiterTests
+public sealed class RequestBodyLimiterTests
 {
     [Fact]
     [SuppressMessage("Reliability", "CA2000", Justification = "The clients in the list are disposed at the end of the test.")]
@@ -40,6 +44,53 @@ public sealed class LargeBodyLimiterTests
         slow.ForEach(client => client.Dispose());
     }
 
+    [Fact]
+    [Trait("Category", "Integration")]
+    public async Task Client_has_at_most_1000_unfinished_HTTP_2_bodies_and_its_complete_requests_are_still_served()
+    {
+        var clock = new FakeTimeProvider();
+        await using InProcessService service = await InProcessService.StartOnAsync(
+            "",
+            [InProcessService.WithHttp2],
+            secure: null,
+            services => services.AddSingleton(_ => new RequestBodyLimiter(clock))
+        );
+        await service.ReadyAsync();
+        using var handler = new SocketsHttpHandler
+        {
+            EnableMultipleHttp2Connections = true,
+            Expect100ContinueTimeout = Timeout.InfiniteTimeSpan,
+        };
+        using var http = new HttpClient(handler)
+        {
+            BaseAddress = service.Http2.BaseAddress,
+            DefaultRequestVersion = HttpVersion.Version20,
+            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            DefaultRequestHeaders = { ExpectContinue = true },
+        };
+        Task<HttpResponseMessage>[] admitted = await StartUnfinishedAsync(http, 1_000);
+        Task<HttpResponseMessage>[] surplus = await StartUnfinishedAsync(http, 10);
+
+        // With 100-continue, even this body arrives only after the service has started to wait for it.
+        (await new Caller(http).PostAsync("/v1/counters/a/increment", "{}")).Expect(200);
+        clock.Advance(TimeSpan.FromSeconds(1));
+
+        foreach (HttpResponseMessage rejected in await Eventually.CompletesAsync("the surplus is rejected", Task.WhenAll(surplus)))
+        {
+            Assert.Equal(HttpStatusCode.TooManyRequests, rejected.StatusCode);
+            Assert.Contains("unfinished HTTP/2 request bodies", await rejected.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        }
+
+        clock.Advance(TimeSpan.FromSeconds(29));
+        HttpResponseMessage[] late = await Eventually.CompletesAsync("the others time out", Task.WhenAll(admitted));
+        Assert.All(late, response => Assert.Equal(HttpStatusCode.RequestTimeout, response.StatusCode));
+
+        // The slots are free again.
+        Task<HttpResponseMessage>[] next = await StartUnfinishedAsync(http, 1);
+        clock.Advance(TimeSpan.FromSeconds(30));
+        Assert.Equal(HttpStatusCode.RequestTimeout, (await next[0]).StatusCode);
+    }
+
     /// <summary>Pipelines 400 MB behind waiting requests, with a heap of 256 MiB.</summary>
     [Fact]
     [Trait("Category", "Integration")]
@@ -67,6 +118,15 @@ public sealed class LargeBodyLimiterTests
             TimeSpan.FromMinutes(3)
         );
         waiting.ForEach(client => client.Dispose());
+    }
+
+    /// <summary>Starts requests whose bodies stall, and returns when the service is reading all of them.</summary>
+    private static async Task<Task<HttpResponseMessage>[]> StartUnfinishedAsync(HttpClient http, int count)
+    {
+        UnfinishedContent[] bodies = [.. Enumerable.Range(0, count).Select(_ => new UnfinishedContent(1))];
+        Task<HttpResponseMessage>[] responses = [.. bodies.Select(body => http.PostAsync("/v1/counters/a/increment", body))];
+        await Eventually.CompletesAsync("the service reads the bodies", Task.WhenAll(bodies.Select(body => body.Started)));
+        return responses;
     }
 
     private static async Task<string> ReadAsync(TcpClient client)

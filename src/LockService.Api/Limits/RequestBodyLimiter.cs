@@ -1,0 +1,88 @@
+using LockService.Api.Connections;
+using LockService.Api.Limits.Limiters;
+using LockService.Api.Problems;
+
+namespace LockService.Api.Limits;
+
+/// <summary>
+/// Limits how many request bodies are received concurrently, and for how long, because each is buffered in memory until it is complete. There
+/// are separate slots for large bodies, and for HTTP/2 bodies of any size. A small body on HTTP/1.1 needs no slot, because the limit on
+/// connections bounds its memory.
+/// </summary>
+internal sealed class RequestBodyLimiter(TimeProvider clock) : IDisposable
+{
+    /// <summary>A body above this size is large: it does not fit in the connection's read buffer.</summary>
+    internal const int LargeBytes = 64 * 1024;
+
+    /// <summary>The number of concurrent large bodies. Each has up to 1 MiB.</summary>
+    private const int MaxLarge = 64;
+
+    private const int MaxLargeOfOneCaller = 32;
+
+    /// <summary>The number of unfinished bodies on HTTP/2, where a single connection can carry 1,000.</summary>
+    private const int MaxHttp2 = 4_000;
+
+    private const int MaxHttp2OfOneCaller = 1_000;
+
+    /// <summary>The deadline for receiving a body. It allows 1 MiB at 280 kbit/s.</summary>
+    private static readonly TimeSpan s_receivingTime = TimeSpan.FromSeconds(30);
+
+    /// <summary>The deadline of an HTTP/2 body that got no slot.</summary>
+    private static readonly TimeSpan s_gracePeriod = TimeSpan.FromMilliseconds(250);
+
+    private static readonly TimeSpan s_slotTimeout = TimeSpan.FromSeconds(10);
+
+    private static readonly ProblemResult s_late = new(
+        ProblemKind.InvalidRequest with
+        {
+            Status = StatusCodes.Status408RequestTimeout,
+        },
+        "The request body was not received in time."
+    );
+
+    private readonly FairLimiter _large = new(MaxLarge, MaxLargeOfOneCaller);
+    private readonly FairLimiter _http2 = new(MaxHttp2, MaxHttp2OfOneCaller);
+
+    /// <summary>Takes the slot of an HTTP/2 body of any size, without waiting.</summary>
+    /// <remarks>
+    /// If no slot is free, the body gets a short grace period before it is rejected. The headers and the body arrive in separate frames,
+    /// so even a complete request is unfinished for a moment. Rejecting it at once would let stalled uploads block all renewals.
+    /// </remarks>
+    internal async Task<RequestBodySlot> TakeHttp2SlotAsync(HttpContext context)
+    {
+        var slot = new FairLimiterSlot(_http2, CallerAddress.NameOf(context));
+        if (await slot.TakeAsync(TimeSpan.Zero, context.RequestAborted))
+        {
+            return new RequestBodySlot(slot, context.Request.BodyReader, s_receivingTime, s_late, clock);
+        }
+
+        var rejection = new QuotaExceeded("unfinished HTTP/2 request bodies", MaxHttp2OfOneCaller, MaxHttp2OfOneCaller);
+        return new RequestBodySlot(slot, context.Request.BodyReader, s_gracePeriod, rejection, clock);
+    }
+
+    /// <summary>Takes a slot to receive the rest of a large body.</summary>
+    /// <remarks>
+    /// On HTTP/1.1 the request waits for a slot, and TCP flow control holds its data at the client. On HTTP/2 it must not wait: its unread
+    /// bytes would use up the flow-control window that all requests on the connection share, and stall other clients' renewals.
+    /// </remarks>
+    /// <exception cref="ProblemException">No slot became free in time.</exception>
+    internal async Task<RequestBodySlot> TakeLargeBodySlotAsync(HttpContext context)
+    {
+        var slot = new FairLimiterSlot(_large, CallerAddress.NameOf(context));
+        TimeSpan wait = HttpProtocol.IsHttp2(context.Request.Protocol) ? TimeSpan.Zero : s_slotTimeout;
+        if (!await slot.TakeAsync(wait, context.RequestAborted))
+        {
+            throw new ProblemException(
+                new QuotaExceeded("concurrent request bodies over 64 KiB", MaxLargeOfOneCaller, MaxLargeOfOneCaller)
+            );
+        }
+
+        return new RequestBodySlot(slot, context.Request.BodyReader, s_receivingTime, s_late, clock);
+    }
+
+    public void Dispose()
+    {
+        _large.Dispose();
+        _http2.Dispose();
+    }
+}

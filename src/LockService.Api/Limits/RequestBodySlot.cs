@@ -1,0 +1,58 @@
+using System.IO.Pipelines;
+using LockService.Api.Limits.Limiters;
+using LockService.Api.Problems;
+
+namespace LockService.Api.Limits;
+
+/// <summary>The slot and the deadline of a request body that is being received. Disposing it releases the slot.</summary>
+internal sealed class RequestBodySlot : IDisposable
+{
+    private readonly FairLimiterSlot _slot;
+    private readonly ProblemResult _rejection;
+    private readonly CancellationTokenSource _deadline;
+    private readonly CancellationTokenRegistration _interruption;
+
+    /// <param name="slot">The slot to release.</param>
+    /// <param name="body">The body, whose pending read returns at the deadline.</param>
+    /// <param name="timeout">The time until the deadline.</param>
+    /// <param name="rejection">The response to a body that misses the deadline.</param>
+    /// <param name="clock">The clock.</param>
+    internal RequestBodySlot(FairLimiterSlot slot, PipeReader body, TimeSpan timeout, ProblemResult rejection, TimeProvider clock)
+    {
+        _slot = slot;
+        _rejection = rejection;
+        _deadline = new CancellationTokenSource(timeout, clock);
+
+        // On HTTP/1.1, a read that a cancellation token ends stays in progress for Kestrel, which then fails to drain the body.
+        _interruption = _deadline.Token.Register(() => Interrupt(body));
+    }
+
+    /// <exception cref="ProblemException">The deadline has passed.</exception>
+    internal void ThrowIfLate()
+    {
+        if (_deadline.IsCancellationRequested)
+        {
+            throw new ProblemException(_rejection);
+        }
+    }
+
+    public void Dispose()
+    {
+        // This waits for a running callback, which could otherwise interrupt the next request that reuses the reader.
+        _interruption.Dispose();
+        _deadline.Dispose();
+        _slot.Dispose();
+    }
+
+    private static void Interrupt(PipeReader body)
+    {
+        try
+        {
+            body.CancelPendingRead();
+        }
+        catch (Exception)
+        {
+            // The request has just been aborted, which also ends the read. On the timer's thread, an exception would end the process.
+        }
+    }
+}
