@@ -17,7 +17,8 @@ replicas: 2
 resources:
   # Set no CPU limit, so that an instance can absorb a surge; see docs/operations/scaling.md#cpu.
   requests: { cpu: 250m, memory: 256Mi }
-  limits: { memory: 1Gi }
+  # This fits the default MaxConnections; see docs/operations/scaling.md#memory-of-an-instance.
+  limits: { memory: 4Gi }
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""

@@ -16,7 +16,7 @@ grep 'ZooKeeperMegabytes, value: "4096"' large.yaml
 grep 'Xmx4096m' large.yaml
 grep 'ZooKeeperMegabytes, value: "1024"' anonymous.yaml
 grep 'Xmx1024m' anonymous.yaml
-grep -F 'resources: {"limits":{"memory":"1Gi"},"requests":{"cpu":"250m",' anonymous.yaml
+grep -F 'resources: {"limits":{"memory":"4Gi"},"requests":{"cpu":"250m",' anonymous.yaml
 
 # docs/reference/settings.md is generated from the code, so it lists every valid setting.
 settings=$(grep -ohE 'LockService__\w+' ./*.yaml | sort -u)
