@@ -27,6 +27,8 @@ libsurefire-java               /usr/share/maven-repo/org/apache/maven/plugins/ma
 python3-kazoo            /usr/lib/python3/dist-packages/kazoo
 python3-httpx            /usr/lib/python3/dist-packages/httpx
 python3-pytest           /usr/lib/python3/dist-packages/pytest
+python3-eventlet         /usr/lib/python3/dist-packages/eventlet
+python3-gevent           /usr/lib/python3/dist-packages/gevent
 python3-pip              /usr/lib/python3/dist-packages/pip
 mypy                     /usr/bin/mypy
 golang-go                go

@@ -82,6 +82,13 @@ def run_program(url: str, source: str) -> tuple[int, str]:
         return child.returncode, output
 
 
+def issue_certificate(name: str) -> str:
+    """Returns a self-signed certificate for 127.0.0.1 and its private key, in PEM format."""
+    command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout - -addext"
+    arguments = [*command.split(), "subjectAltName=IP:127.0.0.1", "-subj", f"/CN={name}"]
+    return subprocess.run(arguments, check=True, capture_output=True, text=True).stdout
+
+
 class FaultyProxy:
     """A TCP proxy that records requests and can simulate an outage, or delay or drop responses."""
 

@@ -4,7 +4,6 @@ import asyncio
 import contextlib
 import itertools
 import ssl
-import subprocess
 import threading
 from collections.abc import Callable, Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -14,6 +13,8 @@ from typing import Any
 import pytest
 
 from lockservice import AsyncClient, Client, Unauthorized, Unavailable
+
+from .support import issue_certificate
 
 COUNTER = b'{"name":"n","value":1,"version":1,"modifiedAt":"2026-01-01T00:00:00.000Z"}'
 
@@ -76,13 +77,9 @@ def test_failing_key_function_is_reported_as_not_applied() -> None:
 
 @pytest.mark.parametrize("is_async", [False, True])
 def test_replaced_client_certificate_is_used_although_a_connection_is_open(tmp_path: Path, is_async: bool) -> None:
-    def issue(name: str) -> str:
-        command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout - -addext"
-        arguments = [*command.split(), "subjectAltName=IP:127.0.0.1", "-subj", f"/CN={name}"]
-        return subprocess.run(arguments, check=True, capture_output=True, text=True).stdout
-
-    old, new, server_file, client_file = issue("old"), issue("new"), tmp_path / "server.pem", tmp_path / "client.pem"
-    server_file.write_text(issue("server"))
+    old, new = issue_certificate("old"), issue_certificate("new")
+    server_file, client_file = tmp_path / "server.pem", tmp_path / "client.pem"
+    server_file.write_text(issue_certificate("server"))
     client_file.write_text(old)
     (tmp_path / "clients.pem").write_text(old + new)
     tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=tmp_path / "clients.pem")

@@ -11,11 +11,15 @@ public sealed class PythonClientTests
     internal static string TestedPython { get; } = Environment.GetEnvironmentVariable("LOCKSERVICE_TEST_PYTHON") ?? Python;
 
     [Fact]
-    public Task Pytest_suite_passes() => PytestAsync("not long");
+    public Task Pytest_suite_passes() => PytestAsync(TestedPython, "not long and not green_threads");
+
+    /// <summary>Always uses Debian's interpreter, because eventlet and gevent are not built for the newest Python at first.</summary>
+    [Fact]
+    public Task Open_requests_are_aborted_under_eventlet_and_gevent() => PytestAsync(Python, "green_threads");
 
     [Fact]
     [Trait("Category", "Long")]
-    public Task Unlimited_waits_survive_a_70_second_outage() => PytestAsync("long");
+    public Task Unlimited_waits_survive_a_70_second_outage() => PytestAsync(TestedPython, "long");
 
     /// <summary>Runs without a cache, which a clean build would only write and never read.</summary>
     [Fact]
@@ -53,7 +57,8 @@ public sealed class PythonClientTests
         );
     }
 
-    private static Task<string> PytestAsync(string marker) => RunAsync(Tool.ServiceCommand, TestedPython, "-m", "pytest", "-m", marker);
+    private static Task<string> PytestAsync(string python, string marker) =>
+        RunAsync(Tool.ServiceCommand, python, "-m", "pytest", "-m", marker);
 
     /// <param name="command">Environment variable assignments, followed by a command.</param>
     private static Task<string> RunAsync(params string[] command) => Tool.RunAsync("env", ["--chdir=python", .. command]);

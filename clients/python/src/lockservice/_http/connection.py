@@ -98,10 +98,15 @@ class Connection(_BaseConnection):
     def abort(self) -> None:
         """Makes the request in flight fail. Any thread may call this."""
         self.is_aborted = True
-        if self._socket is not None:
-            with contextlib.suppress(OSError):
-                # SSLSocket.shutdown would discard the TLS state that the blocked thread is using.
-                socket.socket.shutdown(self._socket, socket.SHUT_RDWR)
+        if self._socket is None:
+            return
+        with contextlib.suppress(OSError):
+            if isinstance(self._socket, socket.SocketType):
+                # SSLSocket.shutdown would discard the TLS state that the blocked thread is using, so call its base
+                # class. eventlet replaces socket.socket with a wrapper, but leaves SocketType alone.
+                socket.SocketType.shutdown(self._socket, socket.SHUT_RDWR)
+            else:  # eventlet's wrapper, which it uses only without TLS.
+                self._socket.shutdown(socket.SHUT_RDWR)
 
     def close(self) -> None:
         self._transport.close()
