@@ -41,7 +41,8 @@ function open(isWrong) {
         h("div", { class: "buttons" }, h("button", { class: "main" }, "Sign in")),
       ),
     );
-    dialog.oncancel = (event) => event.preventDefault();
+    // Every request waits for this dialog, so it reopens after Escape. Browsers do not always let a page prevent the `cancel` event.
+    dialog.onclose = () => dialog.showModal();
     document.body.append(dialog);
     dialog.showModal();
 

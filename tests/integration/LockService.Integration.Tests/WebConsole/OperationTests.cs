@@ -266,6 +266,20 @@ public sealed class OperationTests(ConsoleFixture fixture)
     }
 
     [Fact]
+    public async Task User_can_still_sign_in_after_pressing_Escape()
+    {
+        await using ConsoleWindow window = await fixture.OpenAsync("locks/zz-escape", who: null);
+
+        // Chromium lets a page cancel one Escape after each user action, and Playwright's checks count as user actions.
+        await ConsoleWindow.See(window.Dialog);
+        await window.Page.Keyboard.PressAsync("Escape");
+        await window.Page.Keyboard.PressAsync("Escape");
+        await window.ConfirmAsync("Sign in", ("API key", fixture.Bob.Key));
+
+        await window.SeeAsync("Live");
+    }
+
+    [Fact]
     public async Task Console_under_a_path_prefix_stays_under_it_and_asks_for_its_own_key()
     {
         await fixture.Ada.PostAsync("locks/sharded%2Freport/acquire", new { owner = "billing-9", ttlMs = 3_600_000 });
