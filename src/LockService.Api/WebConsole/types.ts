@@ -47,7 +47,7 @@ export type ElementOf<Tag> = Tag extends keyof HTMLElementTagNameMap ? HTMLEleme
 export interface Properties<Target> {
   key?: PropertyKey;
   vars?: Record<string, string | number>;
-  onclick?: () => void;
+  onclick?: (event: MouseEvent) => void;
   onclose?: () => void;
   onchange?: (event: EventAt<Target>) => void;
   oninput?: (event: EventAt<Target>) => void;

@@ -192,7 +192,7 @@ export function list(kind, page) {
         rows.items.slice(first, last).map((item, i) =>
           h(
             "div",
-            { key: nameOf(item), class: "row", role: "row", "aria-rowindex": first + i + 2 },
+            { key: nameOf(item), class: "row", role: "row", "aria-rowindex": first + i + 2, onclick: openRow, onauxclick: openRow },
             h("span", { role: "cell" }, link(kind.path, nameOf(item))),
             kind.row(item, scale, watched).map((cell) => h("span", { role: "cell" }, cell)),
             h("span", { role: "cell", class: "summary" }, kind.summary(item, watched)),
@@ -220,6 +220,20 @@ function shown() {
   const height = parseFloat(getComputedStyle(body).getPropertyValue("--row"));
   const first = Math.max(0, Math.floor(-body.getBoundingClientRect().top / height) - overscan);
   return [first, first + Math.ceil(innerHeight / height) + 2 * overscan];
+}
+
+/**
+ * The link covers its row, except for a holder's name that has a tooltip. This makes a click on that name act like one on the link, unless
+ * the user has selected text.
+ * @param {MouseEvent} event
+ */
+function openRow({ target, button, ctrlKey, metaKey }) {
+  if (!(target instanceof Element) || target.closest("a")) return;
+  const anchor = target.closest(".row")?.querySelector("a");
+  if (!anchor) return;
+  const wantsNewTab = button === 1 || (button === 0 && (ctrlKey || metaKey));
+  if (wantsNewTab) window.open(anchor.href, "_blank", "noopener");
+  else if (button === 0 && getSelection()?.isCollapsed) anchor.click();
 }
 
 /** @param {KeyboardEvent} event */
