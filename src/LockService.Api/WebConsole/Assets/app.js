@@ -71,7 +71,7 @@ function open(event) {
   const view = views.find((candidate) => candidate.path === viewPath) ?? home;
   page?.close();
   for (const dialog of document.querySelectorAll("dialog")) {
-    if (dialog.matches(".change")) dialog.close();
+    if (dialog.matches(".change, .drawer")) dialog.close();
   }
 
   try {

@@ -1,6 +1,7 @@
 // Tracks whether the service is reachable. During an outage, reads and streams wait here while a single probe polls /readyz with backoff.
 
 import { byId, h, show } from "./dom.js";
+import { timeoutSignal } from "./signals.js";
 
 /** @import { Child } from "../types.js" */
 
@@ -35,7 +36,7 @@ async function wait(why) {
   for (let pause = 1000; ; pause = Math.min(pause * 2, maxPause)) {
     await countDown(why, pause);
     try {
-      const response = await fetch(new URL("../readyz", import.meta.url), { cache: "no-store", signal: AbortSignal.timeout(5000) });
+      const response = await fetch(new URL("../readyz", import.meta.url), { cache: "no-store", signal: timeoutSignal(5000) });
       if (response.status < 500) return;
       why = (await response.json().catch(() => ({}))).detail ?? `The service returned ${response.status}.`;
     } catch {

@@ -66,7 +66,7 @@ export function messages(name, page) {
           h("time", null, moment(item.enqueuedAt)),
           h(
             "button",
-            { type: "button", class: "plain", onclick: () => open(name, item.messageId, page, () => page.run(load)) },
+            { type: "button", class: "plain", onclick: () => open(name, item.messageId, () => page.run(load)) },
             h("code", null, line(item.body)),
           ),
           h("span", { class: "dim" }, `priority ${item.priority}, ${counted(item.deliveryCount, "delivery", "deliveries")}`),
@@ -123,20 +123,18 @@ const why = (message) => {
 };
 
 /**
- * Shows one message in a drawer, which closes with the view.
+ * Shows one message in a drawer, which app.js closes with the view.
  * @param {string} queue
  * @param {string} id
- * @param {Page} page
  * @param {() => void} changed
  */
-async function open(queue, id, page, changed) {
+async function open(queue, id, changed) {
   const path = pathOf("queues", queue, "messages", id);
   const content = h("div", { class: "content" });
   /** @type {HTMLDialogElement} */
   const drawer = h("dialog", { class: "drawer", "aria-labelledby": "message-title", onclose: () => drawer.remove() }, content);
   document.body.append(drawer);
   drawer.showModal();
-  page.signal.addEventListener("abort", () => drawer.close());
   await load(path);
 
   /** @param {string} from */

@@ -1,7 +1,8 @@
 // Polls /metrics, if the user may read it.
 
-import { keyName } from "./api.js";
+import { keyName, requestTimeout } from "./api.js";
 import { whenAvailable } from "./connection.js";
+import { timeoutSignal } from "./signals.js";
 
 /** @import { Metrics, Series } from "../types.js" */
 /** @import { Page } from "./page.js" */
@@ -33,7 +34,7 @@ export function watchMetrics(page) {
   page.poll(pause, async () => {
     if (metrics.series === null) return;
     await whenAvailable();
-    const series = await scrape();
+    const series = await scrape(page.signal);
     if (series === undefined) return;
     metrics.series = series;
     const sample = series && measure(instances, series);
@@ -44,14 +45,16 @@ export function watchMetrics(page) {
 
 /**
  * Resolves with undefined after a transient failure, and with null if the user cannot read the metrics.
+ * @param {AbortSignal} signal
  * @returns {Promise<Series[] | null | undefined>}
  */
-async function scrape() {
+async function scrape(signal) {
   const key = sessionStorage.getItem(keyName);
   if (key === rejectedKey) return undefined;
-  const response = await fetch(new URL("../metrics", import.meta.url), { headers: key ? { Authorization: `Bearer ${key}` } : {} }).catch(
-    () => null,
-  );
+  const response = await fetch(new URL("../metrics", import.meta.url), {
+    signal: timeoutSignal(requestTimeout, signal),
+    headers: key ? { Authorization: `Bearer ${key}` } : {},
+  }).catch(() => null);
 
   // After a 401 the other requests of the page prompt for a key.
   if (response?.status === 401) rejectedKey = key;

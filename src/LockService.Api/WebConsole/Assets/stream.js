@@ -3,6 +3,7 @@
 import { ProblemError, send } from "./api.js";
 import { whenAvailable, whenVisible } from "./connection.js";
 import { parseJson } from "./json.js";
+import { linkedController } from "./signals.js";
 
 /** @import { EventData, Query } from "../types.js" */
 
@@ -25,13 +26,13 @@ export async function follow({ path, query }, signal, onEvent, onState) {
   while (!signal.aborted) {
     await whenVisible();
     await whenAvailable();
-    const end = new AbortController();
+    const end = linkedController(signal);
     document.addEventListener("visibilitychange", () => document.hidden && end.abort(), { signal: end.signal });
     let timer = setTimeout(() => end.abort(), silenceTimeout);
     try {
       const response = await send("GET", path, {
         query,
-        signal: AbortSignal.any([signal, end.signal]),
+        signal: end.signal,
         headers: { Accept: "text/event-stream", ...(last && { "Last-Event-ID": last }) },
       });
       if (!response.body) throw new Error("The event stream has no body.");

@@ -33,6 +33,34 @@ public sealed class FailureTests(ConsoleFixture fixture)
     }
 
     [Fact]
+    public async Task Confirming_again_after_a_timeout_in_the_response_body_does_not_force_release_the_next_holder()
+    {
+        const string failNextBody = """
+            () => {
+              const realFetch = fetch;
+              window.fetch = async (address, options) => {
+                if (options.method !== 'DELETE') return realFetch(address, options);
+                window.fetch = realFetch;
+                await realFetch(address, options);
+                return new Response(new ReadableStream({ start: body => body.error(new DOMException('', 'TimeoutError')) }));
+              };
+            }
+            """;
+        await fixture.Ada.PostAsync("locks/zz-cut-off/acquire", new { owner = "stuck", ttlMs = 600_000 });
+        await using ConsoleWindow window = await fixture.OpenAsync("locks/zz-cut-off", fixture.Ada);
+        await window.Page.EvaluateAsync(failNextBody);
+        await window.PressAsync("Force-release…");
+        await window.ConfirmAsync("Force-release lock", ("Reason", "stuck"));
+        await ConsoleWindow.See(window.Dialog.Locator(".problem"));
+        await fixture.Ada.PostAsync("locks/zz-cut-off/acquire", new { owner = "next", ttlMs = 600_000 });
+
+        await window.ConfirmAsync("Force-release lock");
+
+        await window.Dialog.WaitForAsync(new() { State = WaitForSelectorState.Detached });
+        Assert.True((bool)(await fixture.Ada.GetAsync("locks/zz-cut-off"))!["held"]!);
+    }
+
+    [Fact]
     public async Task List_of_a_preview_that_was_disabled_after_the_page_loaded_explains_the_404()
     {
         await using ConsoleWindow window = await fixture.OpenAsync("counters", fixture.Ada);
