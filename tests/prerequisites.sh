@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs what the integration tests need in addition to the .NET SDK. tests/run.sh calls it; it does nothing when all is present.
 #
-#   tests/prerequisites.sh [--long | --deploy]     --long adds Wine and other runtimes, and --deploy the container and Kubernetes tools
+#   tests/prerequisites.sh [--long | --deploy]     --long adds Wine, WebKit and runtimes, and --deploy the container and Kubernetes tools
 #
 # Debian packages are installed system-wide, which needs root or sudo. Programs that Debian 12 lacks go into artifacts/.
 set -euo pipefail
@@ -53,7 +53,9 @@ shellcheck               shellcheck'
 
 long_packages='
 wine                     wine
-wine64                   /usr/lib/wine/wine64'
+wine64                   /usr/lib/wine/wine64
+webkit2gtk-driver        /usr/bin/WebKitWebDriver
+xvfb                     Xvfb'
 
 deploy_packages='
 podman                   podman
