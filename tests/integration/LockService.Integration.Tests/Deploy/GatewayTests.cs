@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using LockService.Testing;
 using Xunit;
 
@@ -10,7 +11,7 @@ namespace LockService.Integration.Tests.Deploy;
 /// <summary>
 /// Caddy with a plain <c>reverse_proxy</c> in front of an HTTPS instance. It puts the requests of all its clients on one HTTP/2 connection.
 /// </summary>
-public sealed class GatewayTests : IAsyncLifetime
+public sealed partial class GatewayTests : IAsyncLifetime
 {
     private const string CaddyScript = """
         echo "$0" > Caddyfile
@@ -81,16 +82,19 @@ public sealed class GatewayTests : IAsyncLifetime
     {
         JsonNode lease = await PostAsync("locks/a/acquire", new { ttlMs = 9_000 });
 
-        Task<HttpResponseMessage>[] uploads = [.. Enumerable.Range(0, 40).Select(_ => UploadAsync(250_000))];
-
-        await Eventually.TrueAsync("the bodies without a slot are rejected", async () =>
+        for (int i = 0; i < 40; i++)
         {
-            bool areRejected = uploads.Count(upload => upload.IsCompleted) >= 8;
+            _ = Record.ExceptionAsync(() => UploadAsync(250_000)).AsTask();
+        }
+
+        // The instance counts the rejections. Caddy resets a stream that is still sending after its response, and HttpClient may then
+        // discard that response.
+        await Eventually.TrueAsync("the eight bodies without a slot are rejected", async () =>
+        {
+            string metrics = await _service.Http.GetStringAsync("/metrics");
             await PostAsync("locks/a/renew", new { leaseId = (string?)lease["leaseId"] });
-            return areRejected;
+            return EightRejections().IsMatch(metrics);
         });
-        HttpResponseMessage[] rejected = await Task.WhenAll(uploads.Where(upload => upload.IsCompleted));
-        Assert.Equal(Enumerable.Repeat(HttpStatusCode.TooManyRequests, 8), rejected.Select(response => response.StatusCode));
     }
 
     [Fact]
@@ -114,6 +118,9 @@ public sealed class GatewayTests : IAsyncLifetime
         released.EnsureSuccessStatusCode();
         await waiters;
     }
+
+    [GeneratedRegex(@"duration_seconds_count\{.*status_code=""429"".*\} 8\b")]
+    private static partial Regex EightRejections();
 
     private async Task<HttpResponseMessage> UploadAsync(int bytes)
     {
