@@ -1,6 +1,7 @@
 using System.Net;
 using System.Threading.RateLimiting;
 using LockService.Contracts;
+using LockService.Testing;
 using Xunit;
 
 namespace LockService.Client.Tests;
@@ -75,7 +76,12 @@ public sealed class DistributedRateLimiterTests(ServiceFixture service) : IClass
             }
         );
 
-        Assert.True((await limiter.AcquireAsync()).TryGetMetadata(MetadataName.ReasonPhrase, out _));
+        // On a loaded machine, the timeout can expire before the request is sent. Such a call does not test a service that hangs.
+        await Eventually.TrueAsync("a request reaches the service", async () =>
+        {
+            Assert.True((await limiter.AcquireAsync()).TryGetMetadata(MetadataName.ReasonPhrase, out _));
+            return !hung.Addresses.IsEmpty;
+        });
         Assert.Single(hung.Addresses);
     }
 
