@@ -1,5 +1,6 @@
 using System.Net.ServerSentEvents;
 using System.Text;
+using System.Threading.Channels;
 using LockService.Client.Calls;
 using LockService.Contracts;
 using LockService.Contracts.Preview.Configuration;
@@ -79,21 +80,7 @@ internal sealed class ServiceConfigurationProvider(
         {
             try
             {
-                IAsyncEnumerable<SseItem<byte[]>> events = new EventStream(calls, TimeProvider.System).WatchAsync(
-                    ResourcePath.WithQuery("/v1/config", ("prefix", prefix)),
-                    stop
-                );
-                await foreach (SseItem<byte[]> _ in events.ConfigureAwait(false))
-                {
-                    Dictionary<string, string?> values = await ReadAsync(stop).ConfigureAwait(false);
-                    bool hasChanged = Apply(values);
-                    if (hasChanged)
-                    {
-                        OnReload();
-                    }
-
-                    _lastError = null;
-                }
+                await ReloadOnEventsAsync(stop).ConfigureAwait(false);
             }
             catch (Exception e) when (!stop.IsCancellationRequested)
             {
@@ -105,6 +92,54 @@ internal sealed class ServiceConfigurationProvider(
             {
                 // The provider was disposed.
             }
+        }
+    }
+
+    /// <summary>
+    /// Runs until the stream or a reload fails. A transaction sends an event for each of its keys, so the stream is read concurrently, and
+    /// all events that arrive during a reload cause only one more. That reload starts after them, so it cannot miss a change.
+    /// </summary>
+    private async Task ReloadOnEventsAsync(CancellationToken cancellationToken)
+    {
+        var pending = Channel.CreateBounded<bool>(1);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task listening = ListenAsync(pending.Writer, stop.Token);
+        try
+        {
+            await foreach (bool _ in pending.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
+            {
+                Dictionary<string, string?> values = await ReadAsync(cancellationToken).ConfigureAwait(false);
+                bool hasChanged = Apply(values);
+                if (hasChanged)
+                {
+                    OnReload();
+                }
+
+                _lastError = null;
+            }
+        }
+        finally
+        {
+            await stop.CancelAsync().ConfigureAwait(false);
+            await listening.ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Requests a reload for each event, unless one is already pending. Passes the stream's failure to the channel's reader.</summary>
+    private async Task ListenAsync(ChannelWriter<bool> pending, CancellationToken cancellationToken)
+    {
+        try
+        {
+            string path = ResourcePath.WithQuery("/v1/config", ("prefix", prefix));
+            var events = new EventStream(calls, TimeProvider.System);
+            await foreach (SseItem<byte[]> _ in events.WatchAsync(path, cancellationToken).ConfigureAwait(false))
+            {
+                pending.TryWrite(true);
+            }
+        }
+        catch (Exception e)
+        {
+            pending.Complete(e);
         }
     }
 

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using System.IO.Pipelines;
 using System.Text;
+using LockService.Contracts.Preview.Configuration;
 using LockService.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Primitives;
@@ -102,6 +104,57 @@ public sealed class ServiceConfigurationProviderTests(ServiceFixture service) : 
         await _client.Configuration.TryPutAsync("shop", Encoding.UTF8.GetBytes("""{"mail":{"host":"b"}}"""));
 
         await Eventually.TrueAsync("the new value is loaded", () => read["mail:host"] == "b" && read["mail:ports:1"] is null);
+    }
+
+    [Fact]
+    public async Task Events_that_arrive_during_a_reload_cause_exactly_one_more_reload()
+    {
+        // A write to this pipe completes only when the provider has read it.
+        var stream = new Pipe(new PipeOptions(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
+        var reading = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var respond = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        string stored = "initial";
+        using var fake = new FakeService();
+        fake.Next = async (request, cancellationToken) =>
+        {
+            if (request.Headers.Accept.Any(type => type.MediaType == "text/event-stream"))
+            {
+                return new HttpResponseMessage { Content = new StreamContent(stream.Reader.AsStream()) };
+            }
+
+            // Every response differs, so that every read of the keys shows as a reload.
+            var item = new ConfigItem("app.value", 1, 1, "text/plain", default, "", null, null, null, $"{stored} {Guid.NewGuid()}", null);
+            if (stored == "first")
+            {
+                reading.TrySetResult();
+                await respond.Task.WaitAsync(cancellationToken);
+            }
+
+            return FakeService.Ok(new ConfigListReply([item], null));
+        };
+        IConfigurationRoot read = new ConfigurationBuilder()
+            .AddLockService("app", new LockServiceOptions { Url = new Uri("http://service"), Handler = fake }, onError: _errors.Enqueue)
+            .Build();
+        using var end = (IDisposable)read;
+        int reloads = 0;
+        using IDisposable listening = ChangeToken.OnChange(read.GetReloadToken, () => reloads++);
+        stored = "first";
+        await SendAsync("data: {}\n\n");
+        await Eventually.CompletesAsync("the first reload starts", reading.Task);
+
+        stored = "last";
+        await SendAsync(string.Concat(Enumerable.Repeat("data: {}\n\n", 20)));
+        await SendAsync(": The provider reads this comment only after it has handled the events.\n\n");
+        respond.SetResult();
+
+        // The stream's failure is reported after all pending reloads, so their count is final then.
+        await stream.Writer.CompleteAsync(new InvalidOperationException("The stream fails."));
+        await Eventually.TrueAsync("the failure is reported", () => _errors.Any(error => error.Message == "The stream fails."));
+        Assert.Equal(2, reloads);
+        Assert.StartsWith("last", read["value"], StringComparison.Ordinal);
+
+        Task SendAsync(string text) =>
+            Eventually.CompletesAsync("the provider reads the stream", stream.Writer.WriteAsync(Encoding.UTF8.GetBytes(text)).AsTask());
     }
 
     [Fact]
