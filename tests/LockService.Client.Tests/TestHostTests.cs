@@ -19,7 +19,7 @@ public sealed class TestHostTests(LockServiceTestHost service) : IClassFixture<L
 
     [Fact]
     [Trait("Category", "Integration")]
-    public async Task Each_host_has_its_own_state_and_stops_listening_when_disposed()
+    public async Task Each_host_has_its_own_state_and_stops_listening_when_disposed_repeatedly()
     {
         await using var other = new LockServiceTestHost();
         await using LockServiceClient first = service.CreateClient();
@@ -29,6 +29,7 @@ public sealed class TestHostTests(LockServiceTestHost service) : IClassFixture<L
         Assert.Equal(1, (await first.Counters.IncrementAsync("c")).Value);
         Assert.Equal(1, (await second.Counters.IncrementAsync("c")).Value);
         await other.DisposeAsync();
+        await Task.Run(other.Dispose);
 
         await Assert.ThrowsAsync<HttpRequestException>(() => http.GetAsync(other.Url));
     }

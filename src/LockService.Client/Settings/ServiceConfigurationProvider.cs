@@ -30,17 +30,24 @@ internal sealed class ServiceConfigurationProvider(
     private readonly CancellationTokenSource _stop = new();
     private Task? _watching;
     private bool _isLoaded;
+    private int _isDisposed;
     private string? _lastError;
 
     /// <summary><c>IConfigurationProvider</c> has no asynchronous load, so this blocks during startup.</summary>
     public override void Load()
     {
         Task.Run(StartAsync).GetAwaiter().GetResult();
-        _watching ??= Background.Run(WatchAsync);
+        CancellationToken stop = _stop.Token;
+        _watching ??= Background.Run(() => WatchAsync(stop));
     }
 
     public void Dispose()
     {
+        if (Interlocked.Exchange(ref _isDisposed, 1) != 0)
+        {
+            return;
+        }
+
         _stop.Cancel();
         _stop.Dispose();
         calls.Dispose();
@@ -73,9 +80,8 @@ internal sealed class ServiceConfigurationProvider(
     }
 
     /// <summary>Survives every error, because a stopped watcher would be indistinguishable from unchanged configuration.</summary>
-    private async Task WatchAsync()
+    private async Task WatchAsync(CancellationToken stop)
     {
-        CancellationToken stop = _stop.Token;
         while (!stop.IsCancellationRequested)
         {
             try

@@ -1,4 +1,5 @@
 using LockService.Testing;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
@@ -55,6 +56,43 @@ public sealed class DisposalTests(ServiceFixture service) : IClassFixture<Servic
         _finish.SetResult();
         await Eventually.TrueAsync("the lease is released", async () => !await IsHeldAsync(kind));
         await running;
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Every_disposable_can_be_disposed_repeatedly_in_either_way(bool startsAsync)
+    {
+        LockServiceClient client = service.NewClient();
+        object[] disposables =
+        [
+            await client.Locks.AcquireAsync(_name),
+            await client.Semaphores.AcquireAsync(_name, new PermitOptions { Limit = 1 }),
+            await client.Elections.CampaignAsync(_name, new CampaignOptions { Candidate = "me" }),
+            await client.Groups.JoinAsync(_name, "me"),
+            await new DistributedLockProvider(client).CreateLock($"{_name}-adapted").AcquireAsync(),
+            new LockHandle(_name, 7),
+            new DistributedRateLimiter(client.RateLimits, _name, new DistributedRateLimiterOptions { PermitLimit = 1, Window = s_ttl }),
+            client,
+            new ConfigurationBuilder().AddLockService(_name, new LockServiceOptions { Url = service.Address }).Build(),
+        ];
+
+        foreach (bool prefersAsync in new[] { startsAsync, startsAsync, !startsAsync })
+        {
+            foreach (object disposable in disposables)
+            {
+                if (disposable is IAsyncDisposable asynchronous && (prefersAsync || disposable is not IDisposable))
+                {
+                    await asynchronous.DisposeAsync();
+                }
+                else
+                {
+                    await Task.Run(((IDisposable)disposable).Dispose);
+                }
+            }
+        }
+
+        Assert.False(await IsHeldAsync("lock"));
     }
 
     [Fact]
