@@ -147,7 +147,9 @@ internal static class Program
     {
         if (asJson)
         {
-            Console.Error.WriteLine(Row.Of(failure.Problem).Json);
+            // A problem that was created in this process has no trace id. The serializer omits a field only if it is null.
+            Problem problem = failure.Problem.TraceId is "" ? failure.Problem with { TraceId = null! } : failure.Problem;
+            Console.Error.WriteLine(Row.Of(problem).Json);
         }
         else if (failure.Problem is { Code: LockServiceException.Unreachable, Status: 0 })
         {

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using LockService.Cli.Output;
 using LockService.Client;
-using LockService.Contracts;
+using LockService.Client.Calls;
 
 namespace LockService.Cli.Commands;
 
@@ -18,15 +18,7 @@ internal sealed class CommandContext(ParseResult parsed, LockServiceClient clien
     internal bool IsJson => parsed.GetValue(CommonOptions.Json);
 
     /// <summary>The error for a resource that the client reported as null or false.</summary>
-    internal static LockServiceException NotFound(string detail) =>
-        new(
-            new Problem
-            {
-                Status = 404,
-                Code = ErrorCodes.NotFound,
-                Detail = detail,
-            }
-        );
+    internal static LockServiceException NotFound(string detail) => new(LocalProblems.NotFound(detail));
 
     internal T Get<T>(Argument<T> argument) => parsed.GetValue(argument)!;
 

@@ -32,7 +32,7 @@ internal static class ConfigCommand
                 if (context.Get(version) is { } number)
                 {
                     body = await context.Client.Configuration.GetVersionAsync(key, number)
-                        ?? throw CommandContext.NotFound($"There is no version {number} of the key '{key}'.");
+                        ?? throw CommandContext.NotFound($"Version {number} of the key '{key}' does not exist.");
                 }
                 else
                 {
@@ -117,5 +117,5 @@ internal static class ConfigCommand
         );
 
     private static LockServiceException NotFound(CommandContext context) =>
-        CommandContext.NotFound($"There is no key '{context.Get(s_key)}'.");
+        CommandContext.NotFound($"The key '{context.Get(s_key)}' does not exist.");
 }

@@ -86,7 +86,7 @@ internal static class CounterCommand
         });
 
     private static Client.LockServiceException NotFound(CommandContext context) =>
-        CommandContext.NotFound($"There is no counter '{context.Get(s_name)}'.");
+        CommandContext.NotFound($"The counter '{context.Get(s_name)}' does not exist.");
 
     private static long? TtlMsOf(Duration ttl) => ttl.IfGiven is null || ttl.Time == Timeout.InfiniteTimeSpan ? null : ttl.Milliseconds;
 

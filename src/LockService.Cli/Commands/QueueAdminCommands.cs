@@ -136,7 +136,7 @@ internal static class QueueAdminCommands
             bool existed = await context.Client.Queues.RemoveAsync(context.Get(s_queue), context.Get(CommonOptions.Reason));
             if (!existed)
             {
-                throw CommandContext.NotFound($"There is no queue '{context.Get(s_queue)}'.");
+                throw CommandContext.NotFound($"The queue '{context.Get(s_queue)}' does not exist.");
             }
         });
 

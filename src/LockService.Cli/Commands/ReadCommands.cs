@@ -17,7 +17,7 @@ internal static class ReadCommands
             async context =>
             {
                 Row row = await kind.Get(context.Client, context.Get(name))
-                    ?? throw CommandContext.NotFound($"There is no {kind.Noun} '{context.Get(name)}'.");
+                    ?? throw CommandContext.NotFound($"The {kind.Noun} '{context.Get(name)}' does not exist.");
                 await context.PrintTableAsync([row], kind.Columns);
             }
         );

@@ -28,11 +28,9 @@ internal sealed class CallQueue(TimeProvider clock, CancellationToken closed)
 
     /// <summary>The error of a call that did not get its turn.</summary>
     internal Problem Unavailable =>
-        new()
-        {
-            Code = LockServiceException.Unreachable,
-            Detail = $"{_lastFailure?.Detail ?? "The service does not respond."} This call was queued in the client, and nothing was sent.",
-        };
+        LocalProblems.Unreachable(
+            $"{_lastFailure?.Detail ?? "The service does not respond."} This call was queued in the client, and nothing was sent."
+        );
 
     /// <summary>Records that the service is responding, which restarts the timeout of the queued calls.</summary>
     internal void RecordResponse()

@@ -59,14 +59,7 @@ internal sealed record CallResult(long SentAt, Problem? Problem, byte[] Body, Ht
         catch (JsonException e)
         {
             string detail = $"The response was 200 with a body that is not a LockService response. Check the URL. {e.Message}";
-            throw new LockServiceException(
-                new Problem
-                {
-                    Status = (int)HttpStatusCode.OK,
-                    Code = "http-200",
-                    Detail = detail,
-                }
-            );
+            throw new LockServiceException(LocalProblems.UnreadableSuccess(detail));
         }
     }
 
@@ -139,12 +132,9 @@ internal sealed record CallResult(long SentAt, Problem? Problem, byte[] Body, Ht
     /// connection breaks after the request was applied. So such a response counts as a broken connection.
     /// </summary>
     private static Problem NotFromService(Uri instance, int status) =>
-        new()
-        {
-            Status = status,
-            Code = LockServiceException.Unreachable,
-            Detail =
-                $"The {status} response from {Instances.Describe(instance)} did not come from LockService. "
+        LocalProblems.Unreachable(
+            $"The {status} response from {Instances.Describe(instance)} did not come from LockService. "
                 + "Check the URL, and that any proxy in between has a ready instance.",
-        };
+            status
+        );
 }

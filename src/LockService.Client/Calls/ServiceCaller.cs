@@ -602,16 +602,16 @@ internal sealed partial class ServiceCaller : IDisposable
     }
 
     /// <summary>The result of the last attempt says nothing about an earlier attempt whose response was lost.</summary>
-    private static Problem OutcomeUnknown(Problem last) =>
-        last.Code == ErrorCodes.OutcomeUnknown
-            ? last
-            : new Problem
-            {
-                Status = (int)HttpStatusCode.GatewayTimeout,
-                Code = ErrorCodes.OutcomeUnknown,
-                Detail = $"{last.Detail} An attempt may have reached the service, so the request may or may not have been applied.",
-                RetryAfterMs = last.RetryAfterMs,
-            };
+    private static Problem OutcomeUnknown(Problem last)
+    {
+        if (last.Code == ErrorCodes.OutcomeUnknown)
+        {
+            return last;
+        }
+
+        string detail = $"{last.Detail} An attempt may have reached the service, so the request may or may not have been applied.";
+        return LocalProblems.OutcomeUnknown(detail) with { RetryAfterMs = last.RetryAfterMs };
+    }
 
     private static Problem Unreachable(Uri instance, Exception failure)
     {
@@ -622,11 +622,7 @@ internal sealed partial class ServiceCaller : IDisposable
             _ when IsOutOfFiles(failure) => "this process has too many open files, so nothing was sent. Raise its limit (ulimit -n)",
             _ => failure.GetBaseException().Message.TrimEnd('.'),
         };
-        return new Problem
-        {
-            Code = LockServiceException.Unreachable,
-            Detail = $"The service at {Instances.Describe(instance)} cannot be reached: {reason}.",
-        };
+        return LocalProblems.Unreachable($"The service at {Instances.Describe(instance)} cannot be reached: {reason}.");
     }
 
     private static partial class Log

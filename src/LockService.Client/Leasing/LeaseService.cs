@@ -432,7 +432,7 @@ internal sealed partial class LeaseService : IAsyncDisposable
     private static LockServiceException TtlTooShort(TimeSpan ttl)
     {
         string detail = $"Responses are so slow that a lease of {ttl.TotalSeconds} s has almost expired on arrival. Use a longer TTL.";
-        return new LockServiceException(new Problem { Code = LockServiceException.Unreachable, Detail = detail });
+        return new LockServiceException(LocalProblems.Unreachable(detail));
     }
 
     /// <summary>Keeps the application's logger, which may block or throw, off the threads of timers and of the watchdog.</summary>

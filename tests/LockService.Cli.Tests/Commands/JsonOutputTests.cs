@@ -47,7 +47,30 @@ public sealed class JsonOutputTests(ServiceFixture service)
         );
 
         Assert.Equal((125, ""), (exitCode, output));
-        Assert.Equal(400, (int)JsonNode.Parse(errors.Split('\n')[^1])!["status"]!);
+        JsonNode problem = JsonNode.Parse(errors.Split('\n')[^1])!;
+        Assert.Equal(400, (int)problem["status"]!);
+        Assert.NotEmpty((string)problem["traceId"]!);
+    }
+
+    [Theory]
+    [InlineData("counter get", "counters")]
+    [InlineData("semaphore get", "semaphores")]
+    [InlineData("queue get", "queues")]
+    [InlineData("config get", "config")]
+    public async Task Missing_resource_is_reported_like_the_404_of_the_service_without_empty_fields(string command, string kind)
+    {
+        using var http = new HttpClient { BaseAddress = service.Address };
+        using HttpResponseMessage response = await http.GetAsync($"/v1/{kind}/never-created");
+        JsonNode expected = JsonNode.Parse(await response.Content.ReadAsStringAsync())!;
+
+        (_, _, string errors) = await Lockctl.RunAsync(service.Address, [.. command.Split(' '), "never-created", "--json"]);
+
+        JsonObject printed = JsonNode.Parse(errors.Split('\n')[^1])!.AsObject();
+        Assert.Equal(["type", "title", "status", "detail", "code"], printed.Select(field => field.Key));
+        Assert.All(["type", "title", "status", "code"], field => Assert.Equal($"{expected[field]}", $"{printed[field]}"));
+
+        // The service may add advice for HTTP clients.
+        Assert.StartsWith($"{printed["detail"]}", $"{expected["detail"]}", StringComparison.Ordinal);
     }
 
     [Fact]

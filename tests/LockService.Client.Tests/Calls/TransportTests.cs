@@ -52,9 +52,9 @@ public sealed class TransportTests : IDisposable
     }
 
     [Theory]
-    [InlineData(false, LockServiceException.Unreachable)]
-    [InlineData(true, ErrorCodes.OutcomeUnknown)]
-    public async Task Timeout_is_an_unknown_outcome_only_if_the_request_was_sent(bool isSent, string code)
+    [InlineData(false, LockServiceException.Unreachable, "about:blank")]
+    [InlineData(true, ErrorCodes.OutcomeUnknown, "/problems/outcome-unknown")]
+    public async Task Timeout_is_an_unknown_outcome_only_if_the_request_was_sent(bool isSent, string code, string type)
     {
         await using LockServiceClient client = _service.NewClient(retrySeconds: 1);
         _service.Next = async (request, cancellationToken) =>
@@ -69,7 +69,20 @@ public sealed class TransportTests : IDisposable
 
         LockServiceException failure = await Assert.ThrowsAsync<LockServiceException>(() => client.Counters.IncrementAsync("count"));
 
-        Assert.Equal(code, failure.Code);
+        Assert.Equal((code, type), (failure.Code, failure.Problem.Type));
+        Assert.NotEmpty(failure.Problem.Title);
+    }
+
+    [Fact]
+    public async Task Success_from_another_server_is_a_problem_with_a_type_and_a_title()
+    {
+        await using LockServiceClient client = _service.NewClient();
+        _service.Next = (_, _) => Task.FromResult(new HttpResponseMessage { Content = new StringContent("<html>") });
+
+        LockServiceException failure = await Assert.ThrowsAsync<LockServiceException>(() => client.Counters.GetAsync("count"));
+
+        Assert.Equal(("http-200", "about:blank"), (failure.Code, failure.Problem.Type));
+        Assert.NotEmpty(failure.Problem.Title);
     }
 
     [Fact]

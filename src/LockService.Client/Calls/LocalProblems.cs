@@ -1,0 +1,34 @@
+using LockService.Contracts;
+
+namespace LockService.Client.Calls;
+
+/// <summary>
+/// Creates the problems that do not come from a response, and so have no trace id. A code that the service also uses gets the service's
+/// type and title.
+/// </summary>
+internal static class LocalProblems
+{
+    /// <summary>RFC 9457's type for a problem that has no page of its own.</summary>
+    private const string NoPage = "about:blank";
+
+    internal static Problem NotFound(string detail) =>
+        Create($"/problems/{ErrorCodes.NotFound}", "Not found", 404, ErrorCodes.NotFound, detail);
+
+    internal static Problem OutcomeUnknown(string detail) =>
+        Create($"/problems/{ErrorCodes.OutcomeUnknown}", "The outcome is unknown", 504, ErrorCodes.OutcomeUnknown, detail);
+
+    internal static Problem Unreachable(string detail, int status = 0) =>
+        Create(NoPage, "The service cannot be reached", status, LockServiceException.Unreachable, detail);
+
+    internal static Problem UnreadableSuccess(string detail) => Create(NoPage, "The response cannot be read", 200, "http-200", detail);
+
+    private static Problem Create(string type, string title, int status, string code, string detail) =>
+        new()
+        {
+            Type = type,
+            Title = title,
+            Status = status,
+            Code = code,
+            Detail = detail,
+        };
+}
