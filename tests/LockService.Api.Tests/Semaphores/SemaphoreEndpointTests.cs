@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using LockService.Testing;
 using Xunit;
 
 namespace LockService.Api.Tests.Semaphores;
@@ -63,6 +64,23 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
         other.ExpectProblem(409, "limit-mismatch");
         Assert.Equal(2, other.Number("limit"));
         (await PostAsync("acquire", """{"permits":3}""")).ExpectProblem(400, "invalid-request").ExpectErrors("permits");
+    }
+
+    [Theory]
+    [InlineData("""{"permits":3,"waitMs":600000}""", "was lowered to 2 while the request waited for 3 permits.")]
+    [InlineData("""{"permits":3,"waitMs":600000,"limit":3}""", "is now 2, but the request specifies a limit of 3.")]
+    public async Task Waiter_that_exceeds_a_lowered_limit_is_rejected_with_the_cause(string body, string cause)
+    {
+        (await PutAsync("""{"limit":3}""")).Expect(200);
+        (await PostAsync("acquire", """{"ttlMs":600000}""")).Expect(200);
+        Task<Response> waiting = PostAsync("acquire", body);
+        await Eventually.TrueAsync("the request waits", async () => (await fixture.Caller.GetAsync(_semaphore)).Number("queueLength") == 1);
+
+        (await PutAsync("""{"limit":2}""")).Expect(200);
+
+        Response rejected = await Eventually.CompletesAsync("the wait ends", waiting);
+        Assert.Equal(2, rejected.ExpectProblem(409, "limit-mismatch").Number("limit"));
+        Assert.EndsWith(cause, rejected.Text("detail"), StringComparison.Ordinal);
     }
 
     [Fact]
