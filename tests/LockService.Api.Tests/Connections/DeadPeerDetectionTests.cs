@@ -118,6 +118,7 @@ public sealed class DeadPeerDetectionTests : IAsyncLifetime
     [Fact]
     public async Task Lost_response_is_retransmitted_every_second()
     {
+        Assert.SkipWhen(Environment.OSVersion.Version < new Version(6, 15), "The socket option TCP_RTO_MAX_MS needs Linux 6.15.");
         var asked = new TaskCompletionSource<Socket>(TaskCreationOptions.RunContinuationsAsynchronously);
         var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using WebApplication site = await StartSiteAsync(context =>
@@ -137,7 +138,7 @@ public sealed class DeadPeerDetectionTests : IAsyncLifetime
         await Eventually.TrueAsync("the response is retransmitted repeatedly", () =>
             socket.GetRawSocketOption(6, 11, info) == info.Length && info[2] >= 5
         );
-        Assert.True(BitConverter.ToInt32(info, 8) <= 1_000_000 || Environment.OSVersion.Version < new Version(6, 15));
+        Assert.InRange(BitConverter.ToInt32(info, 8), 1, 1_000_000);
     }
 
     [Fact]
