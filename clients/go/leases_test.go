@@ -181,7 +181,8 @@ func TestSecretsAreNotPrinted(t *testing.T) {
 		text := fmt.Sprintf("%v %+v %#v %s %s", value, value, value, value, must(json.Marshal(value))(t))
 		// Package fmt does not call the methods of a value in an unexported field.
 		text += fmt.Sprintf("%v %+[1]v %#[1]v", struct{ unexported any }{value})
-		for _, secret := range []string{lease.ID(), message.LeaseID(), "api-key-1234"} {
+		// The random part of a lease id is a leak even without the rest.
+		for _, secret := range []string{lease.ID()[1:17], message.LeaseID()[1:17], "api-key-1234"} {
 			if strings.Contains(text, secret) {
 				t.Errorf("%T reveals a secret: %s", value, text)
 			}

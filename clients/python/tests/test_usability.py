@@ -75,5 +75,6 @@ def test_secrets_appear_in_no_repr_error_or_log(service: LocalService, caplog: p
         Client(service.url, key="api-secret\n")
     text = repr([lease, vars(lease), message, error.value, with_key, vars(with_key), invalid_key.value, caplog.text])
     text += repr(error.value.problem)
-    for secret in (lease.lease_id, message.lease_id, "api-secret"):
+    # The random part of a lease id is a leak even without the rest.
+    for secret in (lease.lease_id[1:17], message.lease_id[1:17], "api-secret"):
         assert secret not in text

@@ -89,7 +89,8 @@ export function testValues({ url }: Service): void {
     assert(error instanceof LeaseLost);
     const objects = [lease, lease.grant, { ...lease }, message, error, new Client({ key: "secret-key" })];
     const logged = inspect(objects, { depth: null, showHidden: true }) + JSON.stringify(objects);
-    for (const secret of [lease.leaseId, message!.leaseId, "secret-key"]) {
+    // The random part of a lease id is a leak even without the rest.
+    for (const secret of [lease.leaseId.slice(1, 17), message!.leaseId.slice(1, 17), "secret-key"]) {
       assert(!logged.includes(secret), logged);
     }
 

@@ -257,7 +257,7 @@ public sealed class CredentialRotationTests(VerboseKeyedService service) : IClas
         await Eventually.TrueAsync("the log is complete", () => service.Instance.Log.Contains("last-of-all", StringComparison.Ordinal));
         string log = service.Instance.Log;
         Assert.Contains("\"LogLevel\":\"Debug\"", log, StringComparison.Ordinal);
-        foreach (string secret in new[] { key.Text.Split('.')[1], token.Value.Split('.')[2], lease.Split('.')[0] })
+        foreach (string secret in new[] { key.Text.Split('.')[1], token.Value.Split('.')[2], LeaseSecret.Of(lease) })
         {
             Assert.DoesNotContain(secret, log, StringComparison.OrdinalIgnoreCase);
         }

@@ -166,7 +166,7 @@ public sealed class NamePermissionTests(KeyedService service) : IClassFixture<Ke
 
         Response other = await callers[1].PostAsync(path, "{}", key);
 
-        Assert.DoesNotContain(lease, other.ExpectProblem(409, "lock-held").Body, StringComparison.Ordinal);
+        LeaseSecret.AssertAbsent(lease, other.ExpectProblem(409, "lock-held").Body);
         Assert.Equal(lease, (await callers[0].PostAsync(path, "{}", key)).Expect(200).Text("leaseId"));
     }
 }

@@ -50,7 +50,7 @@ public sealed class AuditMiddlewareTests
         );
         Assert.Contains("127.0.0.1 sent PUT /v1/counters/hits, and got 200", service.Process.Log, StringComparison.Ordinal);
         string all = string.Join('\n', service.Process.AuditTail());
-        Assert.DoesNotContain(lease[..20], all, StringComparison.Ordinal);
+        LeaseSecret.AssertAbsent(lease, all);
         Assert.DoesNotContain("in-the-body", all, StringComparison.Ordinal);
     }
 
@@ -88,7 +88,7 @@ public sealed class AuditMiddlewareTests
             ["/v1/locks/{name}/acquire", "/v1/leases/{leaseId}", "/v1/locks/{name}", "/v1/locks/{name}/renew"],
             lines.Select(line => (string)line["Route"]!)
         );
-        Assert.DoesNotContain(lease[..20], string.Join('\n', service.AuditTail()), StringComparison.Ordinal);
+        LeaseSecret.AssertAbsent(lease, string.Join('\n', service.AuditTail()));
     }
 
     [Fact]

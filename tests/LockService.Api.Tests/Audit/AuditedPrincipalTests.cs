@@ -25,7 +25,7 @@ public sealed class AuditedPrincipalTests(KeyedService service) : IClassFixture<
         );
         Assert.All(Lines(), line => Assert.StartsWith((string)line["KeyId"]!, keys[0].Text, StringComparison.Ordinal));
         string all = string.Join('\n', service.Instance.AuditTail());
-        Assert.DoesNotContain(lease[..20], all, StringComparison.Ordinal);
+        LeaseSecret.AssertAbsent(lease, all);
         Assert.DoesNotContain(keys[0].Text[^43..], all, StringComparison.Ordinal);
     }
 

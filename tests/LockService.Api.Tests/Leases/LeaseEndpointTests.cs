@@ -34,7 +34,7 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
         Assert.Equal(granted.Number("fencingToken"), (long)holder["fencingToken"]!);
         Assert.Equal($"{_name}.2", (string)Assert.Single(next.Json["items"]!.AsArray())!["name"]!);
         Assert.True(next.Json.ContainsKey("next") && next.Json["next"] is null);
-        Assert.DoesNotContain(granted.Text("leaseId"), page.Body, StringComparison.Ordinal);
+        LeaseSecret.AssertAbsent(granted.Text("leaseId"), page.Body);
     }
 
     [Theory]
@@ -131,7 +131,7 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
         await fixture.Caller.GetAsync($"/v1/leases/{granted.Text("leaseId")}");
         await fixture.Caller.GetAsync($"/v1/leases/{granted.Text("leaseId")}/none");
 
-        Assert.DoesNotContain(granted.Text("leaseId"), fixture.Service.LogTail(int.MaxValue), StringComparison.Ordinal);
+        LeaseSecret.AssertAbsent(granted.Text("leaseId"), fixture.Service.LogTail(int.MaxValue));
     }
 
     [Fact]

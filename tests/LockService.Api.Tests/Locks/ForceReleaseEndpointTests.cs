@@ -26,7 +26,7 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
         Assert.All((string[])["Warning", "127.0.0.1", "stuck since noon", "billing-7", $"{granted.Number("fencingToken")}"], part =>
             Assert.Contains(part, line, StringComparison.Ordinal)
         );
-        Assert.DoesNotContain(granted.Text("leaseId")[..27], line, StringComparison.Ordinal);
+        LeaseSecret.AssertAbsent(granted.Text("leaseId"), line);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using LockService.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
@@ -50,7 +51,7 @@ public sealed class LockEventEndpointTests : IClassFixture<LockEventEndpointTest
         Assert.Equal(["name", "owner", "mode", "fencingToken", "remainingMs"], acquired.Data.Select(member => member.Key));
         Assert.Equal(held.Number("fencingToken"), (long)acquired.Data["fencingToken"]!);
         Assert.InRange((long)acquired.Data["remainingMs"]!, 30_000, 60_000);
-        Assert.DoesNotContain(held.Text("leaseId")[..20], acquired.Data.ToJsonString(), StringComparison.Ordinal);
+        LeaseSecret.AssertAbsent(held.Text("leaseId"), acquired.Data.ToJsonString());
 
         Task<Response> waiting = AcquireAsync("""{"owner":"second","waitMs":60000,"ttlMs":500,"mode":"shared"}""");
         ReceivedEvent queued = await events.NextAsync();

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using LockService.Api.Requests;
+using LockService.Testing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Hosting.Internal;
 using Microsoft.Extensions.Logging;
@@ -198,7 +199,7 @@ public sealed class CommonHttpRulesMiddlewareTests(ServiceFixture fixture)
         await fixture.Caller.PostAsync("/v1/locks/secret-test/release", $$"""{"leaseId":"{{lease}}"}""");
 
         string log = fixture.Service.LogTail(int.MaxValue);
-        Assert.DoesNotContain(lease, log, StringComparison.Ordinal);
+        LeaseSecret.AssertAbsent(lease, log);
         Assert.DoesNotContain("owner-not-logged", log, StringComparison.Ordinal);
         Assert.DoesNotContain("metadata-not-logged", log, StringComparison.Ordinal);
     }

@@ -79,7 +79,7 @@ public sealed class LeaseIdValidatorTests(ServiceFixture fixture)
         Response response = await fixture.Caller.SendAsync(HttpMethod.Parse(line[0]), $"/v1/{line[1]}", Fill(body));
 
         Assert.Contains(Fill(expected)!, response.ExpectProblem(400, "invalid-request").Text("detail"), StringComparison.Ordinal);
-        Assert.DoesNotContain(id, response.Body, StringComparison.Ordinal);
+        Assert.DoesNotContain(kind is "token" or "message" ? id : LeaseSecret.Of(id), response.Body, StringComparison.Ordinal);
     }
 
     [Fact]

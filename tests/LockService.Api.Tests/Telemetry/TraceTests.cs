@@ -112,12 +112,12 @@ public sealed class TraceTests(MeasuredService service)
 
         Assert.True(service.Receiver.Has("/v1/traces", "/v1/locks/secret/acquire"), "A path without a secret is recorded.");
         await Eventually.TrueAsync("the requests are in the metrics", () => service.Receiver.Has("/v1/metrics", "/v1/leases/{leaseId}"));
-        Assert.DoesNotContain(lease, (await service.Caller.GetAsync("/metrics")).Body, StringComparison.Ordinal);
+        LeaseSecret.AssertAbsent(lease, (await service.Caller.GetAsync("/metrics")).Body);
 
         foreach (string signal in new[] { "/v1/traces", "/v1/metrics", "/v1/logs" })
         {
             await Eventually.TrueAsync($"the collector has received {signal}", () => service.Receiver.Has(signal, "lockservice"));
-            Assert.False(service.Receiver.Has(signal, lease), signal);
+            Assert.False(service.Receiver.Has(signal, LeaseSecret.Of(lease)), signal);
         }
     }
 }

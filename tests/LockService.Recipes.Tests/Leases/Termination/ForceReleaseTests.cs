@@ -231,7 +231,7 @@ public sealed class ForceReleaseTests(ZooKeeperFixture zooKeeper) : IClassFixtur
             part => Assert.Contains(part, record.Message, StringComparison.Ordinal)
         );
         Assert.DoesNotContain('\n', record.Message);
-        Assert.DoesNotContain(held.LeaseId[..20], record.Message, StringComparison.Ordinal);
+        LeaseSecret.AssertAbsent(held.LeaseId, record.Message);
     }
 
     [Fact]

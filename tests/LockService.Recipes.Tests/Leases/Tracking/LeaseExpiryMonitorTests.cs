@@ -155,7 +155,7 @@ public sealed class LeaseExpiryMonitorTests
             await cluster.Observer.AllowOnlyAsync(path, Permissions.Read);
 
             await cluster.Observer.WaitForHoldersAndWaitersAsync("report", 0);
-            Assert.DoesNotContain(log.GetSnapshot(), line => $"{line.Message} {line.Exception}".Contains(path, StringComparison.Ordinal));
+            Assert.All(log.GetSnapshot(), line => LeaseSecret.AssertAbsent(held.LeaseId, $"{line.Message} {line.Exception}"));
         });
 
     [Fact]

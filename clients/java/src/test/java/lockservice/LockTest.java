@@ -28,7 +28,8 @@ class LockTest extends TestService {
         assertEquals("ann", held.details().at("/holders/0/owner").asText());
         assertEquals(Map.of("build", "42"), other.lock(name).get().holders().get(0).metadata());
         assertTrue(other.lock(name).verify(first.fencingToken()));
-        assertFalse(first.toString().contains(first.id()));
+        // The random part of a lease id is a leak even without the rest.
+        assertFalse(first.toString().contains(first.id().substring(1, 17)));
 
         first.close();
         assertTrue(other.lock(name).acquire().fencingToken() > first.fencingToken());
