@@ -71,13 +71,17 @@ public sealed partial class BackgroundWork(TimeProvider clock, ILogger<Backgroun
             return;
         }
 
+        // A rejection's message quotes the znode's path, which for a lease contains the secret part of its id.
+        string reason = failure is RequestRejectedException rejection
+            ? $"ZooKeeper rejected the request: {rejection.Code}."
+            : failure.Message;
         if (delaysClients)
         {
-            Log.Late(logger, name, count, failure.Message);
+            Log.Late(logger, name, count, reason);
         }
         else
         {
-            Log.Interrupted(logger, name, count, failure.Message);
+            Log.Interrupted(logger, name, count, reason);
         }
     }
 
