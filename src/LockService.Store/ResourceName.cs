@@ -24,7 +24,7 @@ public static class ResourceName
     /// <summary>
     /// Whether the name is 1 to 200 bytes of printable Unicode without <c>*</c>, does not start with a dot, and has no segment between
     /// slashes that is empty, <c>.</c> or <c>..</c>. These are the rules of <c>ResourceNames</c> in Contracts, which this project cannot
-    /// reference.
+    /// reference. Its rule against <c>%2F</c> is left out, because that protects URLs and is no part of the stored format.
     /// </summary>
     public static bool IsValid(string name)
     {

@@ -22,8 +22,9 @@ internal readonly record struct NameInPath(string Name)
     /// Replaces the route value with the fully decoded name. Must run before the permission check and before any handler.
     /// </summary>
     /// <remarks>
-    /// Kestrel decodes the path except for <c>%2F</c> and malformed escapes, which it leaves as they are. After that, the names <c>a/b</c> (sent as
-    /// <c>a%2Fb</c>) and <c>a%2Fb</c> (sent as <c>a%252Fb</c>) look the same. A name with a percent sign is therefore decoded from the raw request target.
+    /// Kestrel decodes the path except for <c>%2F</c> and malformed escapes, which it leaves as they are. After that, the name <c>a/b</c> (sent as
+    /// <c>a%2Fb</c>) and the invalid <c>a%2Fb</c> (sent as <c>a%252Fb</c>) look the same. A name with a percent sign is therefore decoded
+    /// from the raw request target.
     /// </remarks>
     /// <returns>Null on success; otherwise the error.</returns>
     internal static string? Decode(HttpContext context)

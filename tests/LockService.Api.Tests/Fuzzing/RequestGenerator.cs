@@ -11,7 +11,7 @@ namespace LockService.Api.Tests.Fuzzing;
 internal sealed class RequestGenerator(ApiDocument document, Random random, ObservedValues observed, long minLeaseMs)
 {
     /// <summary>Few, so that operations collide, and awkward to escape.</summary>
-    internal static readonly string[] Names = ["a", "a/b", "ann+shop@example.com 5% %2F?#&=,\"\\\U0001F600\uE000"];
+    internal static readonly string[] Names = ["a", "a/b", "ann+shop@example.com 5% %41?#&=,\"\\\U0001F600\uE000"];
 
     /// <summary>Request fields and parameters, each with the response field that supplies its value.</summary>
     private static readonly Dictionary<string, string> s_carried = new()

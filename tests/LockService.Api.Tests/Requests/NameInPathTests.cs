@@ -9,7 +9,7 @@ public class NameInPathTests(ServiceFixture fixture)
 {
     /// <summary>Unique. Has characters that are special in URLs, JSON, headers and znode names, and those that ZooKeeper forbids.</summary>
     private readonly string _name =
-        $"équipe/{Guid.NewGuid():n}/ключ:e\u0301/zookeeper/.a/ann+shop@example.com 5% %2F?#&=,;\"'\\<\U0001F600\uE000\uFFFD ";
+        $"équipe/{Guid.NewGuid():n}/ключ:e\u0301/zookeeper/.a/ann+shop@example.com 5% %41?#&=,;\"'\\<\U0001F600\uE000\uFFFD ";
 
     private string Escaped => Uri.EscapeDataString(_name);
 
@@ -68,8 +68,8 @@ public class NameInPathTests(ServiceFixture fixture)
             " b",
             "%20b",
             "%252Fb",
-            "%2Fb",
-            "%2fb",
+            "%2Bb",
+            "%2bb",
             "+b",
             "/b",
             "B",
@@ -110,6 +110,20 @@ public class NameInPathTests(ServiceFixture fixture)
         );
 
     [Theory]
+    [InlineData("POST", "/v1/locks/a%252Fb/acquire", "{}")]
+    [InlineData("POST", "/v1/counters/a%252fb/increment", "{}")]
+    [InlineData("GET", "/v1/queues/a%252Fb", null)]
+    [InlineData("PUT", "/v1/config/a%252Fb", "1")]
+    [InlineData("DELETE", "/v1/groups/a?member=a%252Fb", null)]
+    [InlineData("POST", "/v1/transactions", """{"then":[{"increment":{"counter":"a%2Fb"}}]}""")]
+    public async Task Slash_that_was_encoded_twice_is_rejected(string method, string path, string? body)
+    {
+        Response response = await fixture.Caller.SendAsync(new HttpMethod(method), path, body);
+
+        Assert.Contains("encoded a '/' twice", response.ExpectProblem(400, "invalid-request").Text("detail"), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("POST", "/v1/locks/a/b/acquire", "/v1/locks/a%2Fb/acquire")]
     [InlineData("GET", "/v1/locks/a/b%20c/d/events", "/v1/locks/a%2Fb%20c%2Fd/events")]
     [InlineData("PUT", "/v1/config/app/db/url", "/v1/config/app%2Fdb%2Furl")]
@@ -145,7 +159,8 @@ public class NameInPathTests(ServiceFixture fixture)
     [Theory]
     [InlineData("POST http://localhost/v1/counters/50%25/increment", "\"name\":\"50%\"")]
     [InlineData("GET http://localhost/v1/config/app%2Fhistory", "app/history")]
-    [InlineData("POST http://localhost/v1/counters/a%2Fb%252F/increment", "\"name\":\"a/b%2F\"")]
+    [InlineData("POST http://localhost/v1/counters/a%2Fb%2541/increment", "\"name\":\"a/b%41\"")]
+    [InlineData("POST http://localhost/v1/counters/a%252Fb/increment", "HTTP/1.1 400 ")]
     [InlineData("POST http://localhost/v1/counters/a/../b/increment", "HTTP/1.1 400 ")]
     public async Task Absolute_request_target_never_addresses_another_resource(string request, string expected) =>
         Assert.Contains(

@@ -15,7 +15,7 @@ public sealed class PathBaseTests(PathBaseTests.PrefixedService fixture) : IClas
 
     [Theory]
     [InlineData(Prefix, "a%2Fb", "a/b")]
-    [InlineData(Prefix, "a%252Fb", "a%2Fb")]
+    [InlineData(Prefix, "a%2541b", "a%41b")]
     [InlineData("/LOCKS/shard%2Da", "c%2Fd", "c/d")]
     [InlineData("", "e%2Ff", "e/f")]
     public async Task Encoded_name_is_decoded_however_the_prefix_is_written(string prefix, string encoded, string name) =>

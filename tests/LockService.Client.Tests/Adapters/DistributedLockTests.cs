@@ -162,6 +162,8 @@ public sealed class DistributedLockTests : IClassFixture<ServiceFixture>, IAsync
             "ä ö",
             "..",
             "a/b",
+            "a%2Fb",
+            "a%2fb",
         ];
 
         IDistributedSynchronizationHandle?[] held = await Task.WhenAll(

@@ -31,6 +31,8 @@ public sealed class ResourceNamesTests
     [InlineData("a//b", "'a//b'")]
     [InlineData("a/./b", "'a/./b'")]
     [InlineData("a/..", "'a/..'")]
+    [InlineData("a%2Fb", "encoded a '/' twice")]
+    [InlineData("a%2fb", "encoded a '/' twice")]
     public void Error_for_an_invalid_name_says_what_is_wrong(string name, string expected) =>
         Assert.Contains(expected, ResourceNames.FindError(name), StringComparison.Ordinal);
 
