@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Playwright;
 using Xunit;
 
@@ -58,6 +59,31 @@ public sealed class FailureTests(ConsoleFixture fixture)
 
         await window.Dialog.WaitForAsync(new() { State = WaitForSelectorState.Detached });
         Assert.True((bool)(await fixture.Ada.GetAsync("locks/zz-cut-off"))!["held"]!);
+    }
+
+    [Fact]
+    public async Task Event_stream_that_gets_429_is_retried_at_its_first_connect_and_at_a_reconnect()
+    {
+        var rejected = new RouteFulfillOptions
+        {
+            Status = 429,
+            Headers = [new("Retry-After", "1")],
+            ContentType = "application/problem+json",
+            Body = """{"status":429,"code":"quota-exceeded"}""",
+        };
+        var responses = new ConcurrentQueue<RouteFulfillOptions>([rejected, AcquiredBy("first-owner"), rejected, AcquiredBy("next-owner")]);
+        await using ConsoleWindow window = await fixture.OpenAsync("counters", fixture.Ada);
+        await window.Page.RouteAsync("**/v1/locks/zz-throttled/events", route =>
+            responses.TryDequeue(out RouteFulfillOptions? response) ? route.FulfillAsync(response) : route.ContinueAsync()
+        );
+
+        await window.GoAsync("locks/zz-throttled");
+
+        await window.SeeAsync("first-owner");
+        await window.SeeAsync("next-owner");
+
+        static RouteFulfillOptions AcquiredBy(string owner) =>
+            new() { ContentType = "text/event-stream", Body = $"event: acquired\ndata: {{\"owner\":\"{owner}\"}}\n\n" };
     }
 
     [Fact]
