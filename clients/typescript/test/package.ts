@@ -45,6 +45,19 @@ export function testPackage({ url }: Service): void {
     assert(runs > 0 && runs === periods, `The job succeeded ${runs} times in ${periods} periods.`);
   });
 
+  test("the client uses fetch in Cloudflare Workers, which emulate the process of Node.js", async () => {
+    const worker = `
+      Object.defineProperty(globalThis, "navigator", { value: { userAgent: "Cloudflare-Workers" } });
+      globalThis.fetch = async () => Response.json({ name: "n", value: 7, previous: 6 });
+      const { Client } = await import("lockservice");
+      const client = new Client({ url: "http://127.0.0.1:2", retryTimeoutMs: 0 });
+      console.log(String(await client.counters.increment("n")));`;
+
+    const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "--eval", worker], { cwd: PACKAGE });
+
+    assert.equal(stdout, "7\n");
+  });
+
   test("the README's programs and a CommonJS program compile and run in a new project", async () => {
     const project = mkdtempSync(join(tmpdir(), "lockservice-project-"));
     const run = async (program: string, ...more: string[]) => (await promisify(execFile)(program, more, { cwd: project })).stdout;
