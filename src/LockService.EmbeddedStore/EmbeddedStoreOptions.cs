@@ -4,7 +4,7 @@ namespace LockService.EmbeddedStore;
 public sealed record EmbeddedStoreOptions
 {
     private const long Mebibyte = 1024 * 1024;
-    private const long LargestMaxBytes = 16 * 1024 * Mebibyte;
+    private const long MaxBytesCeiling = 16 * 1024 * Mebibyte;
 
     /// <summary>The data directory, which is created if it is missing. Default: null, which keeps all data in memory only.</summary>
     public string? Directory { get; init; }
@@ -38,12 +38,12 @@ public sealed record EmbeddedStoreOptions
     /// thirds are left for the hosting service's caches and indexes, for requests in flight, and for garbage between collections.
     /// </summary>
     internal static long DefaultMaxBytes(long availableBytes) =>
-        Math.Clamp(availableBytes / 3 / Mebibyte * Mebibyte, Mebibyte, LargestMaxBytes);
+        Math.Clamp(availableBytes / 3 / Mebibyte * Mebibyte, Mebibyte, MaxBytesCeiling);
 
     internal void ThrowIfInvalid()
     {
         ThrowIfOutside(Port ?? 0, 0, 65_535, nameof(Port));
-        ThrowIfOutside(MaxBytes, Mebibyte, LargestMaxBytes, nameof(MaxBytes));
+        ThrowIfOutside(MaxBytes, Mebibyte, MaxBytesCeiling, nameof(MaxBytes));
         ThrowIfOutside(MinSessionTimeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(10), nameof(MinSessionTimeout));
         ThrowIfOutside(MaxSessionTimeout, TimeSpan.FromSeconds(1), TimeSpan.FromHours(1), nameof(MaxSessionTimeout));
         ThrowIfOutside(SweepInterval, TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1), nameof(SweepInterval));

@@ -340,7 +340,7 @@ internal sealed class ServerStateMachine : IDisposable
         int timeoutMs = reader.ReadInt();
         long id = reader.ReadLong();
         byte[] password = reader.ReadBuffer();
-        bool tellsReadOnly = reader.Remaining > 0;
+        bool hasReadOnlyFlag = reader.Remaining > 0;
         if (lastZxid > _zxid)
         {
             // The client has seen a later zxid than this store has, for example because the data was replaced with an older copy. Like
@@ -373,7 +373,7 @@ internal sealed class ServerStateMachine : IDisposable
         output.WriteInt((int)(session?.Timeout.TotalMilliseconds ?? 0));
         output.WriteLong(session?.Id ?? 0);
         output.WriteBuffer(session is null ? new byte[16] : _sessions.PasswordOf(session.Id));
-        if (tellsReadOnly)
+        if (hasReadOnlyFlag)
         {
             output.WriteBool(false);
         }

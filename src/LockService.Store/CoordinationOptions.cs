@@ -164,12 +164,12 @@ public sealed record CoordinationOptions
         ThrowIfOutside(IdempotencyRetention, TimeSpan.FromSeconds(1), TimeSpan.FromHours(24), nameof(IdempotencyRetention));
     }
 
-    private static void ThrowIfOutside<T>(T value, T least, T most, string name)
+    private static void ThrowIfOutside<T>(T value, T min, T max, string name)
         where T : IComparable<T>
     {
-        if (value.CompareTo(least) < 0 || value.CompareTo(most) > 0)
+        if (value.CompareTo(min) < 0 || value.CompareTo(max) > 0)
         {
-            throw new ArgumentOutOfRangeException(name, value, $"{name} must be between {least} and {most}.");
+            throw new ArgumentOutOfRangeException(name, value, $"{name} must be between {min} and {max}.");
         }
     }
 }

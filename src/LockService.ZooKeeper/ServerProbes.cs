@@ -220,10 +220,10 @@ public static class ServerProbes
     }
 
     /// <summary>The distinct addresses of the client's servers. A name that takes too long contributes its last known addresses.</summary>
-    internal static async Task<ServerAddress[]> ResolveAsync(ZooKeeperClient client, TimeSpan atMost, CancellationToken cancellationToken)
+    internal static async Task<ServerAddress[]> ResolveAsync(ZooKeeperClient client, TimeSpan timeout, CancellationToken cancellationToken)
     {
         ZooKeeperOptions options = client.Options;
-        using var limit = new CancellationTokenSource(atMost, options.Clock);
+        using var limit = new CancellationTokenSource(timeout, options.Clock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
         ServerAddress[][] found = await Task.WhenAll(client.Servers.Distinct().Select(AddressesOfAsync)).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();

@@ -95,12 +95,12 @@ public sealed record ZooKeeperOptions
         Credentials.ThrowIfInvalid(Tls is not null);
     }
 
-    private static void ThrowIfOutside<T>(T value, T least, T most, string name)
+    private static void ThrowIfOutside<T>(T value, T min, T max, string name)
         where T : IComparable<T>
     {
-        if (value.CompareTo(least) < 0 || value.CompareTo(most) > 0)
+        if (value.CompareTo(min) < 0 || value.CompareTo(max) > 0)
         {
-            throw new ArgumentOutOfRangeException(name, value, $"{name} must be between {least} and {most}.");
+            throw new ArgumentOutOfRangeException(name, value, $"{name} must be between {min} and {max}.");
         }
     }
 }

@@ -393,7 +393,7 @@ public sealed class StoreBackupTests : IDisposable
         var copied = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var written = new ManualResetEventSlim();
         Directory.CreateDirectory(Copy);
-        Task copying = Task.Run(() => LiveCopy.Make($"{Data}/map.db", $"{Copy}/map.db", (from, to) =>
+        Task copying = Task.Run(() => LiveCopy.Create($"{Data}/map.db", $"{Copy}/map.db", (from, to) =>
             {
                 LiveCopy.CopyFile(from, to);
                 copied.TrySetResult();

@@ -47,8 +47,9 @@ internal static class AccessSetup
             .Services.AddAuthorizationBuilder()
             .SetFallbackPolicy(
                 new AuthorizationPolicyBuilder()
-                    .RequireAssertion(asked =>
-                        asked.Resource is HttpContext context && RequestAuthorizer.Admits(context, OptionsOf(context.RequestServices))
+                    .RequireAssertion(authorization =>
+                        authorization.Resource is HttpContext context
+                        && RequestAuthorizer.Admits(context, OptionsOf(context.RequestServices))
                     )
                     .Build()
             );

@@ -17,7 +17,7 @@ internal sealed class EnsembleCheck(CoordinationOptions options, CheckReport rep
     /// The minimum session timeout in ticks. It equals ZooKeeper's usual <c>syncLimit</c>, the time that a server may need to detect the
     /// loss of its leader.
     /// </summary>
-    private const int FewestTicks = 5;
+    private const int MinSessionTicks = 5;
 
     /// <summary>The lowest <c>jute.maxbuffer</c> that admits the service's reads and the requests that restore its watches.</summary>
     private const int MinRequestBytes = 250 * 1024;
@@ -178,10 +178,10 @@ internal sealed class EnsembleCheck(CoordinationOptions options, CheckReport rep
             if (NumberIn(await AskAsync("conf"), "tickTime") is { } tick)
             {
                 report.Check(
-                    session.TotalMilliseconds >= FewestTicks * tick,
+                    session.TotalMilliseconds >= MinSessionTicks * tick,
                     $"{server} has a tick time of {tick} ms.",
-                    $"With a session timeout of fewer than {FewestTicks} ticks, the session may expire when a server fails. Raise "
-                        + $"LockService__SessionTimeoutMs to {FewestTicks * tick}."
+                    $"With a session timeout of fewer than {MinSessionTicks} ticks, the session may expire when a server fails. Raise "
+                        + $"LockService__SessionTimeoutMs to {MinSessionTicks * tick}."
                 );
             }
             else
@@ -199,16 +199,16 @@ internal sealed class EnsembleCheck(CoordinationOptions options, CheckReport rep
         Task<string> AskAsync(string word) => FourLetterWord.AskAsync(server, word, options.Tls, deadline.Token);
     }
 
-    private void CheckVersion(ServerName server, string answer)
+    private void CheckVersion(ServerName server, string response)
     {
-        Version? version = ZooKeeperWarnings.VersionIn(answer);
+        Version? version = ZooKeeperWarnings.VersionIn(response);
         report.Check(
             version >= ZooKeeperWarnings.Safe,
             version is null ? $"{server} does not report its version: it may have no quorum." : $"{server} is version {version}.",
             $"Before {ZooKeeperWarnings.Safe}, ZooKeeper can lose acknowledged writes (ZOOKEEPER-4394, 4409, 4712, 4925), and two "
                 + "clients can then hold the same lock."
         );
-        if (answer.Contains("Mode: standalone", StringComparison.Ordinal))
+        if (response.Contains("Mode: standalone", StringComparison.Ordinal))
         {
             report.Warn($"{server} is a single server, so the service is unavailable whenever it is down. Run three servers.");
         }
@@ -224,9 +224,9 @@ internal sealed class EnsembleCheck(CoordinationOptions options, CheckReport rep
                     + "hold. Lower the setting, or raise the server's -Xmx."
         );
 
-    private static long? NumberIn(string answer, string name) =>
+    private static long? NumberIn(string response, string name) =>
         long.TryParse(
-            answer
+            response
                 .Split('\n')
                 .FirstOrDefault(line => line.StartsWith($"{name}=", StringComparison.Ordinal))
                 ?[(name.Length + 1)..].TrimEnd('\r'),

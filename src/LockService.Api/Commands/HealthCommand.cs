@@ -26,11 +26,11 @@ internal static class HealthCommand
         using var http = new HttpClient(HandlerFor(address)) { Timeout = s_timeout };
         try
         {
-            using HttpResponseMessage answer = await http.GetAsync(new Uri($"{address.Scheme}://localhost/readyz"));
-            if (answer.StatusCode != HttpStatusCode.OK)
+            using HttpResponseMessage response = await http.GetAsync(new Uri($"{address.Scheme}://localhost/readyz"));
+            if (response.StatusCode != HttpStatusCode.OK)
             {
                 throw new StartupException([
-                    $"{address}/readyz returned {(int)answer.StatusCode}: {(await answer.Content.ReadAsStringAsync()).TrimEnd()}",
+                    $"{address}/readyz returned {(int)response.StatusCode}: {(await response.Content.ReadAsStringAsync()).TrimEnd()}",
                 ]);
             }
         }

@@ -34,14 +34,14 @@ internal sealed partial class DeadPeerDetection
     private const int TcpInfo = 11;
 
     /// <summary>The socket option TCP_RTO_MAX_MS and its minimum value.</summary>
-    private const int LongestPause = 44;
-    private const int LongestPauseMs = 1000;
+    private const int TcpRtoMaxMs = 44;
+    private const int MaxRetransmissionTimeoutMs = 1000;
 
     /// <summary>The offsets of tcpi_last_data_recv and tcpi_last_ack_recv in struct tcp_info. Both fields are in milliseconds.</summary>
     private const int LastDataReceived = 52;
     private const int LastAckReceived = 56;
 
-    private static volatile bool s_canLimitPauses = OperatingSystem.IsLinux();
+    private static volatile bool s_canCapRetransmissionTimeout = OperatingSystem.IsLinux();
 
     private readonly bool _hasKeepAlive;
     private readonly bool _measuresSilence;
@@ -99,7 +99,7 @@ internal sealed partial class DeadPeerDetection
         try
         {
             EnableKeepAlive(socket);
-            LimitPauses(socket);
+            CapRetransmissionTimeout(socket);
         }
         catch (Exception e) when (e is ObjectDisposedException or SocketException)
         {
@@ -119,21 +119,21 @@ internal sealed partial class DeadPeerDetection
     /// Caps the retransmission timeout at one second. With exponential backoff, a peer that recovers after 7 s would not be probed again
     /// until 13 s, by which time its connection has been aborted.
     /// </summary>
-    private static void LimitPauses(Socket socket)
+    private static void CapRetransmissionTimeout(Socket socket)
     {
-        if (!s_canLimitPauses)
+        if (!s_canCapRetransmissionTimeout)
         {
             return;
         }
 
         try
         {
-            socket.SetRawSocketOption(TcpLevel, LongestPause, BitConverter.GetBytes(LongestPauseMs));
+            socket.SetRawSocketOption(TcpLevel, TcpRtoMaxMs, BitConverter.GetBytes(MaxRetransmissionTimeoutMs));
         }
         catch (SocketException)
         {
             // The kernel is older than 6.15.
-            s_canLimitPauses = false;
+            s_canCapRetransmissionTimeout = false;
         }
     }
 

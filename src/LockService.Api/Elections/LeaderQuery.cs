@@ -25,7 +25,7 @@ internal readonly record struct LeaderQuery(long After, TimeSpan Wait) : IEndpoi
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder)
     {
         builder.Metadata.Add(
-            QueryNumbers.Describe(AfterParameter, "Wait for a leader whose term is greater than this one.", 0, standard: 0)
+            QueryNumbers.Describe(AfterParameter, "Wait for a leader whose term is greater than this one.", 0, defaultValue: 0)
         );
         builder.Metadata.Add(QueryNumbers.DescribeWait("How long to wait for a leader, in milliseconds."));
     }

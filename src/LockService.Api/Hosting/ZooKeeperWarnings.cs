@@ -35,12 +35,12 @@ internal sealed partial class ZooKeeperWarnings(
         );
 
     /// <summary>Parses the version from a response to <c>srvr</c>, or returns null if it has none.</summary>
-    internal static Version? VersionIn(string answer) =>
-        ServerVersion().Match(answer) is { Success: true } match ? Version.Parse(match.Groups[1].Value) : null;
+    internal static Version? VersionIn(string response) =>
+        ServerVersion().Match(response) is { Success: true } match ? Version.Parse(match.Groups[1].Value) : null;
 
     /// <summary>Parses the heap size in MiB from a response to <c>envi</c>, or returns null if it has none.</summary>
-    internal static long? HeapIn(string answer) =>
-        MaxMemory().Match(answer) is { Success: true } match ? long.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture) : null;
+    internal static long? HeapIn(string response) =>
+        MaxMemory().Match(response) is { Success: true } match ? long.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture) : null;
 
     /// <summary>Whether a reported heap matches the setting. Some Java garbage collectors report up to a ninth less than <c>-Xmx</c>.</summary>
     internal static bool IsLargeEnough(long heapMegabytes, int expectedMegabytes) => heapMegabytes >= expectedMegabytes * 7 / 8;

@@ -7,7 +7,7 @@ internal static class Durations
     /// The shortest time without progress that is reported for a queue or a holder. Progress is recorded only once a minute, so a shorter
     /// time means nothing. This is no verdict: the thresholds are in the operator's alerting rules.
     /// </summary>
-    internal static readonly TimeSpan ShortestStall = TimeSpan.FromMinutes(2);
+    internal static readonly TimeSpan MinReportedStall = TimeSpan.FromMinutes(2);
 
     /// <summary>
     /// Rounds down, because a client may add the result to its lease deadline, which must never be later than the real one.

@@ -66,10 +66,10 @@ internal sealed class ClientQuotaMiddleware(
             ChargeConnection(connection, context, percent);
         }
 
-        Lazy<PerClientLimiter> seats = HttpMethods.IsGet(context.Request.Method) ? _following : _waiting;
+        Lazy<PerClientLimiter> limiter = HttpMethods.IsGet(context.Request.Method) ? _following : _waiting;
         if (percent < 100 && endpoint?.GetMetadata<LongRunningMetadata>() is not null)
         {
-            return InvokeWithSlotAsync(context, seats.Value.Take(CallerAddress.NameOf(context), ShareOf(limits.MaxWaiters, percent)));
+            return InvokeWithSlotAsync(context, limiter.Value.Take(CallerAddress.NameOf(context), ShareOf(limits.MaxWaiters, percent)));
         }
 
         return next(context);

@@ -72,7 +72,7 @@ internal static class LockEndpoints
     {
         WaitGraph graph = await locks.GetWaitsAsync(RequestAuthorizer.Readable(context, "locks"), cancellationToken);
         IEnumerable<BlockingHolder> blocking = (await locks.GetBlockingAsync(cancellationToken)).Where(holder =>
-            holder.Blocking > Durations.ShortestStall && RequestAuthorizer.Readable(context, holder.Kind)(holder.Name)
+            holder.Blocking > Durations.MinReportedStall && RequestAuthorizer.Readable(context, holder.Kind)(holder.Name)
         );
         return TypedResults.Ok(graph.ToReply(blocking));
     }

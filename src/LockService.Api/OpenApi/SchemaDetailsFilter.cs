@@ -40,7 +40,7 @@ internal sealed class SchemaDetailsFilter : ISchemaFilter
                     ApplyAttributes(property, member);
                 }
 
-                properties[name] = WithNull(property, isRequest ? !IsRequired(member) : IsAlwaysThere(member));
+                properties[name] = WithNull(property, isRequest ? !IsRequired(member) : IsAlwaysPresent(member));
             }
         }
 
@@ -89,7 +89,7 @@ internal sealed class SchemaDetailsFilter : ISchemaFilter
     private static bool IsRequired(PropertyInfo member) => member.GetCustomAttribute<RequiredAttribute>() is not null;
 
     /// <summary>A response field is nullable only if it is always written. Other fields are omitted instead of being null.</summary>
-    private static bool IsAlwaysThere(PropertyInfo member) =>
+    private static bool IsAlwaysPresent(PropertyInfo member) =>
         member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition == JsonIgnoreCondition.Never;
 
     private static IOpenApiSchema WithNull(IOpenApiSchema schema, bool isNullable)

@@ -82,11 +82,11 @@ internal sealed record PrincipalFile
         }
     }
 
-    private static void Require(bool isRight, Principal principal, string mistake)
+    private static void Require(bool isRight, Principal principal, string error)
     {
         if (!isRight)
         {
-            throw new FormatException($"principal '{principal.Name}': {mistake}");
+            throw new FormatException($"principal '{principal.Name}': {error}");
         }
     }
 }

@@ -69,7 +69,7 @@ internal static class QueueTranslation
             queue.OldestAge?.ToMilliseconds(),
             queue.IsPaused,
             queue.Settings.ToReply(),
-            queue.WithoutProgress > Durations.ShortestStall ? queue.WithoutProgress.ToMilliseconds() : null
+            queue.WithoutProgress > Durations.MinReportedStall ? queue.WithoutProgress.ToMilliseconds() : null
         );
 
     internal static SentEvent ToSent(QueueEvent change) =>

@@ -82,15 +82,15 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
             string? next = _after;
             do
             {
-                int room = _limit - items.Count - (prefixes?.Count ?? 0);
-                if (room == 0)
+                int remaining = _limit - items.Count - (prefixes?.Count ?? 0);
+                if (remaining == 0)
                 {
                     return new Page<T>(items, last) { Prefixes = prefixes, Unreadable = unreadable };
                 }
 
                 // If the cursor is a common prefix, skip all the names below it.
                 string after = _isOneLevel && next.EndsWith(ResourceNames.Separator) ? next + Behind : next;
-                Page<T> page = await list(names.Text, after, names.IsPrefix ? room : 1);
+                Page<T> page = await list(names.Text, after, names.IsPrefix ? remaining : 1);
                 unreadable.AddRange(page.Unreadable.Where(resource => names.Matches(resource.Name)));
                 foreach (T item in page.Items.Where(item => names.Matches(nameOf(item))))
                 {

@@ -40,7 +40,7 @@ internal static class QueryNumbers
         string text,
         long min = long.MinValue,
         long max = long.MaxValue,
-        long? standard = null
+        long? defaultValue = null
     ) =>
         new(
             ParameterLocation.Query,
@@ -52,10 +52,10 @@ internal static class QueryNumbers
                 Format = "int64",
                 Minimum = min == long.MinValue ? null : min.ToString(CultureInfo.InvariantCulture),
                 Maximum = max == long.MaxValue ? null : max.ToString(CultureInfo.InvariantCulture),
-                Default = standard,
+                Default = defaultValue,
             }
         );
 
     /// <summary>Describes the long-polling timeout for the OpenAPI document.</summary>
-    internal static ParameterMetadata DescribeWait(string text) => Describe(WaitParameter, text, 0, LeaseLimits.MaxWaitMs, standard: 0);
+    internal static ParameterMetadata DescribeWait(string text) => Describe(WaitParameter, text, 0, LeaseLimits.MaxWaitMs, defaultValue: 0);
 }

@@ -240,29 +240,29 @@ internal sealed record ResourceKind(
         );
 
     private static Row RowOf(CounterReply counter) =>
-        Row.Of(counter, counter.Name, Number(counter.Value), Moment(counter.ModifiedAt), Time(counter.ExpiresInMs));
+        Row.Of(counter, counter.Name, Number(counter.Value), Timestamp(counter.ModifiedAt), Time(counter.ExpiresInMs));
 
     private static Row RowOf(RateLimitReply limit) =>
         Row.Of(limit, limit.Name, Number(limit.Remaining), Number(limit.Burst), Time(limit.ResetMs));
 
     private static Row RowOf(ConfigItem item) =>
-        Row.Of(item, item.Key, Number(item.Version), Number(item.Size), item.ContentType, Moment(item.ModifiedAt), item.ModifiedBy);
+        Row.Of(item, item.Key, Number(item.Version), Number(item.Size), item.ContentType, Timestamp(item.ModifiedAt), item.ModifiedBy);
 
     internal static Row RowOf(ConfigReply version) =>
         Row.Of(
             version,
             Number(version.Version),
             Number(version.Size),
-            Moment(version.ModifiedAt),
+            Timestamp(version.ModifiedAt),
             version.ModifiedBy,
             version.Comment ?? ""
         );
 
-    private static Row EventOf<TState, TChange>(ServiceEvent<TState, TChange> update, string? who, long? token)
+    private static Row EventOf<TState, TChange>(ServiceEvent<TState, TChange> update, string? subject, long? token)
         where TState : class
         where TChange : class
     {
-        string[] cells = [update.Type, who ?? "", token is { } number ? Number(number) : ""];
+        string[] cells = [update.Type, subject ?? "", token is { } number ? Number(number) : ""];
         Row row = update.State is { } state ? Row.Of(state, cells) : Row.Of(update.Change!, cells);
         return row with { Json = $"{{\"event\":\"{update.Type}\",\"data\":{row.Json}}}" };
     }
@@ -273,7 +273,7 @@ internal sealed record ResourceKind(
 
     private static string Number(long number) => number.ToString(CultureInfo.InvariantCulture);
 
-    private static string Moment(DateTimeOffset time) => time.ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+    private static string Timestamp(DateTimeOffset time) => time.ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
     private static string Time(long? milliseconds) =>
         milliseconds switch

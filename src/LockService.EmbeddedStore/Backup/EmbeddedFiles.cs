@@ -32,7 +32,7 @@ internal static class EmbeddedFiles
         PrivateFiles.CreateDirectory(scratchPath);
         try
         {
-            LiveCopy.Make(source.Database, scratch.Database);
+            LiveCopy.Create(source.Database, scratch.Database);
             return Load(scratch, control);
         }
         catch (StoreDamagedException e)

@@ -28,10 +28,10 @@ internal static class LiveCopy
     private const int MaxAttempts = 100;
 
     /// <exception cref="IOException">A disk failed, or the log was reset during every attempt.</exception>
-    internal static void Make(string source, string target) => Make(source, target, CopyFile);
+    internal static void Create(string source, string target) => Create(source, target, CopyFile);
 
     /// <summary>Lets a test interleave writes with the copying of the two files.</summary>
-    internal static void Make(string source, string target, Action<string, string> copyFile)
+    internal static void Create(string source, string target, Action<string, string> copyFile)
     {
         for (int attempt = 0; attempt < MaxAttempts; attempt++)
         {

@@ -10,7 +10,7 @@ namespace LockService.EmbeddedStore.Backup;
 /// <param name="file">The snapshot, positioned at its start.</param>
 internal sealed class SnapshotReader(FileStream file)
 {
-    private const int SmallestAcl = 3 * sizeof(int);
+    private const int MinAclBytes = 3 * sizeof(int);
 
     /// <summary>
     /// The znode that lists the servers of the ensemble. A backup omits its data. Otherwise, after a restore, clients that take their
@@ -107,7 +107,7 @@ internal sealed class SnapshotReader(FileStream file)
 
     private IReadOnlyList<Acl> ReadAcl()
     {
-        var acl = new Acl[ReadCount(SmallestAcl)];
+        var acl = new Acl[ReadCount(MinAclBytes)];
         for (int i = 0; i < acl.Length; i++)
         {
             acl[i] = new Acl((Permissions)ReadInt(), ReadString(), ReadString());
@@ -116,10 +116,10 @@ internal sealed class SnapshotReader(FileStream file)
         return acl.SequenceEqual(Acl.Open) ? Acl.Open : acl;
     }
 
-    private int ReadCount(int smallestItem)
+    private int ReadCount(int minItemBytes)
     {
         int count = ReadInt();
-        if (count < 0 || count > file.Length / smallestItem)
+        if (count < 0 || count > file.Length / minItemBytes)
         {
             throw Damaged($"is damaged: it contains an invalid list length, {count}");
         }

@@ -32,13 +32,13 @@ internal sealed class Inbox
 
     /// <summary>Waits until the inbox is not empty or the timeout elapses.</summary>
     /// <returns>Everything queued since the last call, valid until the next call. Null if the inbox is closed.</returns>
-    internal IReadOnlyList<ReceivedFrames>? Take(TimeSpan atMost)
+    internal IReadOnlyList<ReceivedFrames>? Take(TimeSpan timeout)
     {
         lock (_gate)
         {
-            if (_waiting.Count == 0 && !_closed && atMost > TimeSpan.Zero)
+            if (_waiting.Count == 0 && !_closed && timeout > TimeSpan.Zero)
             {
-                Monitor.Wait(_gate, atMost);
+                Monitor.Wait(_gate, timeout);
             }
 
             _taken.Clear();

@@ -142,7 +142,7 @@ internal sealed class ContenderWaits(
     internal async Task<(bool IsFirst, bool HasWaited)> WaitAsync(LeaseRequest request, CancellationToken cancellationToken)
     {
         bool mayWait = request.RemainingWait(clock) > TimeSpan.Zero;
-        using WaiterLimiter.Reservation? seat = ReserveWaiterCapacity(mayWait);
+        using WaiterLimiter.Reservation? reservation = ReserveWaiterCapacity(mayWait);
         BridgedLock bridged = locks.Find(request.Resource)!;
         string contender = bridged.ContenderOf(request.Node, request.Options.Mode);
         if (!await bridged.EnterAsync(request.LeaseId.Path, contender, request.Options.Owner))

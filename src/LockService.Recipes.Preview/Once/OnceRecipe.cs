@@ -48,7 +48,7 @@ internal sealed class OnceRecipe(
     public const int MaxValueBytes = 256 * 1024;
 
     /// <summary>The maximum TTL of a value.</summary>
-    public static readonly TimeSpan LongestTtl = TimeSpan.FromDays(1);
+    public static readonly TimeSpan MaxTtl = TimeSpan.FromDays(1);
 
     /// <summary>Returns the value, or a lease that makes the caller its loader.</summary>
     /// <param name="key">The name of the value; see <see cref="ResourceName"/>.</param>
@@ -82,7 +82,7 @@ internal sealed class OnceRecipe(
     /// <param name="key">The name of the value.</param>
     /// <param name="leaseId">The loader's lease.</param>
     /// <param name="value">Any JSON of at most <see cref="MaxValueBytes"/> bytes.</param>
-    /// <param name="ttl">How long the value stays fresh: 1 ms to <see cref="LongestTtl"/>.</param>
+    /// <param name="ttl">How long the value stays fresh: 1 ms to <see cref="MaxTtl"/>.</param>
     /// <param name="request">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Cancels the request before the transaction starts.</param>
     /// <returns>False if the lease has ended or never existed, in which case nothing was published.</returns>
@@ -98,7 +98,7 @@ internal sealed class OnceRecipe(
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(value.Length, MaxValueBytes, nameof(value));
         ArgumentOutOfRangeException.ThrowIfLessThan(ttl, TimeSpan.FromMilliseconds(1));
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(ttl, LongestTtl);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(ttl, MaxTtl);
         LeaseId? parsedId = leaseManager.ParseId(key, leaseId);
         await sharedClock.EnsureSynchronizedAsync(cancellationToken);
         return await idempotency.RunAsync(
@@ -158,15 +158,22 @@ internal sealed class OnceRecipe(
     private async Task<OnceResult> WaitAsync(string key, AcquireOptions options, long after, CancellationToken cancellationToken)
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        bool isAnswered = false;
-        Task<AcquireResult> acquiring = leaseManager.AcquireAsync(key, options with { IsAnswered = () => isAnswered }, either.Token);
+        bool hasFinalResponse = false;
+        Task<AcquireResult> acquiring = leaseManager.AcquireAsync(
+            key,
+            options with
+            {
+                HasFinalResponse = () => hasFinalResponse,
+            },
+            either.Token
+        );
         Task<OnceResult> value = values.WaitForValueAsync(key, after, either.Token);
         Task first = await Task.WhenAny(acquiring, value);
         if (first == value && value.IsCompletedSuccessfully)
         {
             // The value was published first, so the caller need not load it. Leave the lock's queue, and release the lease if it was
             // granted at the same moment.
-            isAnswered = true;
+            hasFinalResponse = true;
             await either.CancelAsync();
             await ((Task)acquiring).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (acquiring.IsCompletedSuccessfully)

@@ -12,10 +12,10 @@ public sealed record TakeOptions
     public const long MaxLimit = 1_000_000_000;
 
     /// <summary>The minimum of <see cref="Window"/>.</summary>
-    public static readonly TimeSpan ShortestWindow = TimeSpan.FromMilliseconds(100);
+    public static readonly TimeSpan MinWindow = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The maximum of <see cref="Window"/>.</summary>
-    public static readonly TimeSpan LongestWindow = TimeSpan.FromDays(31);
+    public static readonly TimeSpan MaxWindow = TimeSpan.FromDays(31);
 
     /// <summary>
     /// The tokens to take; 0 only reads the state. Default 1, range 0 to <see cref="Burst"/>, or else <see cref="Limit"/>.
@@ -25,7 +25,7 @@ public sealed record TakeOptions
     /// <summary>The tokens per window. Range 1 to <see cref="MaxLimit"/>.</summary>
     public required long Limit { get; init; }
 
-    /// <summary>The length of the window. Range <see cref="ShortestWindow"/> to <see cref="LongestWindow"/>.</summary>
+    /// <summary>The length of the window. Range <see cref="MinWindow"/> to <see cref="MaxWindow"/>.</summary>
     public required TimeSpan Window { get; init; }
 
     /// <summary>
@@ -46,8 +46,8 @@ public sealed record TakeOptions
         ArgumentOutOfRangeException.ThrowIfGreaterThan(Burst ?? 1, MaxLimit);
         ArgumentOutOfRangeException.ThrowIfLessThan(Cost, 0);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(Cost, Burst ?? Limit);
-        ArgumentOutOfRangeException.ThrowIfLessThan(Window, ShortestWindow);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(Window, LongestWindow);
+        ArgumentOutOfRangeException.ThrowIfLessThan(Window, MinWindow);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(Window, MaxWindow);
         ArgumentOutOfRangeException.ThrowIfLessThan(Wait, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(Wait, TimeSpan.FromMinutes(10));
     }

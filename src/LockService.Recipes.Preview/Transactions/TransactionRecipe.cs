@@ -48,7 +48,7 @@ internal sealed class TransactionRecipe(
     /// <summary>
     /// The maximum random pause between rounds of attempts, so that a transaction that keeps conflicting does not saturate ZooKeeper.
     /// </summary>
-    private static readonly TimeSpan s_longestPause = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan s_maxPause = TimeSpan.FromMilliseconds(5);
 
     /// <summary>The maximum random pause before a read-only transaction retries a snapshot invalidated by a concurrent write.</summary>
     private static readonly TimeSpan s_maxSnapshotPause = TimeSpan.FromMilliseconds(40);
@@ -144,7 +144,7 @@ internal sealed class TransactionRecipe(
                 return last;
             }
 
-            await Task.Delay(s_longestPause * RandomSource.NextDouble(), clock, CancellationToken.None);
+            await Task.Delay(s_maxPause * RandomSource.NextDouble(), clock, CancellationToken.None);
         }
 
         // A null outcome ends the round.

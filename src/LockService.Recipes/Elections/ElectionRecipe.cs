@@ -62,7 +62,7 @@ internal sealed class ElectionRecipe(
         ArgumentNullException.ThrowIfNull(options);
         ResourceName.ThrowIfInvalid(options.Candidate);
         ThrowIfTooLarge(options.Value);
-        var asked = new AcquireOptions
+        var acquireOptions = new AcquireOptions
         {
             Owner = options.Candidate,
             Principal = options.Principal,
@@ -72,18 +72,20 @@ internal sealed class ElectionRecipe(
             Liveness = options.Liveness,
             Value = Encoding.UTF8.GetString(options.Value.Span),
         };
-        asked.ThrowIfInvalid();
+        acquireOptions.ThrowIfInvalid();
         if (options.LeaseId is { } leaseId)
         {
-            LeaseGrant? leading = await CampaignAgainAsync(leaseManager.ParseId(name, leaseId), asked);
-            return leading is not null ? new CampaignResult.Elected(Leadership.Of(leading, asked.Value)) : new CampaignResult.Ended();
+            LeaseGrant? leading = await CampaignAgainAsync(leaseManager.ParseId(name, leaseId), acquireOptions);
+            return leading is not null
+                ? new CampaignResult.Elected(Leadership.Of(leading, acquireOptions.Value))
+                : new CampaignResult.Ended();
         }
 
-        AcquireResult result = await leaseManager.AcquireAsync(name, asked, cancellationToken);
+        AcquireResult result = await leaseManager.AcquireAsync(name, acquireOptions, cancellationToken);
         switch (result)
         {
             case AcquireResult.Granted(var grant):
-                string? knownValue = asked.Key is { Replayed: true } ? null : asked.Value;
+                string? knownValue = acquireOptions.Key is { Replayed: true } ? null : acquireOptions.Value;
                 Leadership leadership = await WithValueAsync(grant, knownValue);
                 return new CampaignResult.Elected(leadership);
             case AcquireResult.Held held:
@@ -245,10 +247,10 @@ internal sealed class ElectionRecipe(
 
     /// <summary>Renews the lease of a leader that campaigns again and replaces its value, in one transaction.</summary>
     /// <returns>Null if the lease has ended.</returns>
-    private Task<LeaseGrant?> CampaignAgainAsync(LeaseId? leaseId, AcquireOptions asked)
+    private Task<LeaseGrant?> CampaignAgainAsync(LeaseId? leaseId, AcquireOptions acquireOptions)
     {
-        var terms = new RenewTerms(asked.Ttl);
-        return leaseManager.GrantAsync(asked.Key, async (record, deadline) =>
+        var terms = new RenewTerms(acquireOptions.Ttl);
+        return leaseManager.GrantAsync(acquireOptions.Key, async (record, deadline) =>
         {
             if (leaseId is null)
             {
@@ -258,7 +260,7 @@ internal sealed class ElectionRecipe(
             return await renewer.RenewWithDocumentChangeAsync(
                 leaseId,
                 terms.WithRecord(record, leaseId),
-                document => document with { Value = asked.Value },
+                document => document with { Value = acquireOptions.Value },
                 deadline
             );
         });

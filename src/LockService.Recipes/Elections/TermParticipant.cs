@@ -18,22 +18,22 @@ namespace LockService.Recipes.Elections;
 internal sealed class TermParticipant(LeaseResource election) : TransactionParticipant(LeaseResource.ParentOf(election.Path))
 {
     private Holder? _leader;
-    private bool _isAsked;
+    private bool _isRequired;
 
     internal override IReadOnlyList<string> Nodes => [election.Path];
 
-    internal override bool IsUsed => _isAsked && _leader is not null;
+    internal override bool IsUsed => _isRequired && _leader is not null;
 
     /// <summary>Whether the leader has this term. The transaction then commits only if that leader's lease still exists.</summary>
     internal bool IsTerm(long term)
     {
-        _isAsked = true;
+        _isRequired = true;
         return _leader?.Token == term;
     }
 
     internal override Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
     {
-        _isAsked = false;
+        _isRequired = false;
 
         // An election has at most one holder, which is therefore never in a page.
         _leader = null;

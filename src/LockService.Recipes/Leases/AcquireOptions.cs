@@ -75,7 +75,7 @@ public sealed record AcquireOptions
     /// or lease is kept for the retry. The callback returns true if the client gets a final response in another way and will not retry, for
     /// example when <c>OnceRecipe</c> cancels the acquire because the value has been published. Null is the same as returning false.
     /// </summary>
-    internal Func<bool>? IsAnswered { get; init; }
+    internal Func<bool>? HasFinalResponse { get; init; }
 
     internal static void ThrowIfInvalidTtl(TimeSpan ttl)
     {

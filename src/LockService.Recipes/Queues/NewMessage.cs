@@ -11,7 +11,7 @@ public sealed record NewMessage(ReadOnlyMemory<byte> Body)
     private const int MaxBytes = 900 * 1024;
     private const int MaxKeyLength = 128;
 
-    private static readonly TimeSpan s_longestLife = TimeSpan.FromDays(14);
+    private static readonly TimeSpan s_maxTimeToLive = TimeSpan.FromDays(14);
 
     /// <summary>The priority, 0 to 9. Higher priorities are delivered first. Default 0.</summary>
     public int Priority { get; init; }
@@ -39,7 +39,7 @@ public sealed record NewMessage(ReadOnlyMemory<byte> Body)
     /// <summary>The producer's trace context, a W3C <c>traceparent</c> of version 00; null for none.</summary>
     public string? Traceparent { get; init; }
 
-    internal static TimeSpan LongestDelay { get; } = TimeSpan.FromDays(7);
+    internal static TimeSpan MaxDelay { get; } = TimeSpan.FromDays(7);
 
     internal static void ThrowIfInvalid(IReadOnlyList<NewMessage> messages)
     {
@@ -60,9 +60,9 @@ public sealed record NewMessage(ReadOnlyMemory<byte> Body)
             messages.Any(message =>
                 message.Priority is < 0 or >= MessageName.Priorities
                 || message.Delay < TimeSpan.Zero
-                || message.Delay > LongestDelay
+                || message.Delay > MaxDelay
                 || message.TimeToLive < TimeSpan.FromMilliseconds(1)
-                || message.TimeToLive > s_longestLife
+                || message.TimeToLive > s_maxTimeToLive
                 || message.TimeToLive < message.Delay
                 || message.GroupId?.EnumerateRunes().Count() is 0 or > MaxKeyLength
                 || message.GroupId?.Any(char.IsControl) == true

@@ -197,7 +197,7 @@ internal sealed class QueueRecipe(
     )
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(delay ?? default, TimeSpan.Zero);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(delay ?? default, NewMessage.LongestDelay);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(delay ?? default, NewMessage.MaxDelay);
         return await consumers.NackAsync(queues.GetOrAdd(name), leaseIds, outcome, delay, reason, cancellationToken);
     }
 

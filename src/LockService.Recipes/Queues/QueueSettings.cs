@@ -10,9 +10,9 @@ namespace LockService.Recipes.Queues;
 /// <summary>A queue's settings.</summary>
 public sealed record QueueSettings : StoredRecord
 {
-    private const int MostDeliveries = 1_000;
+    private const int MaxDeliveriesCeiling = 1_000;
 
-    private static readonly TimeSpan s_longestWindow = TimeSpan.FromHours(1);
+    private static readonly TimeSpan s_maxDeduplicationWindow = TimeSpan.FromHours(1);
 
     /// <summary>
     /// The maximum number of messages, including leased and delayed ones but not dead letters. Default 100,000, range 1 to 1,000,000.
@@ -67,15 +67,15 @@ public sealed record QueueSettings : StoredRecord
     {
         if (
             MaxLength is < 1 or > 1_000_000
-            || MaxDeliveries is < 0 or > MostDeliveries
+            || MaxDeliveries is < 0 or > MaxDeliveriesCeiling
             || Backoff < TimeSpan.Zero
-            || Backoff > NewMessage.LongestDelay
+            || Backoff > NewMessage.MaxDelay
             || MaxBackoff < TimeSpan.Zero
-            || MaxBackoff > NewMessage.LongestDelay
+            || MaxBackoff > NewMessage.MaxDelay
             || !Enum.IsDefined(OnDeadLetter)
             || !Enum.IsDefined(Deduplicate)
             || DeduplicationWindow < TimeSpan.FromSeconds(1)
-            || DeduplicationWindow > s_longestWindow
+            || DeduplicationWindow > s_maxDeduplicationWindow
         )
         {
             throw new ArgumentOutOfRangeException(nameof(MaxLength), this, "A queue setting is out of range.");

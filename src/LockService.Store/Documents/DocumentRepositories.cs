@@ -7,7 +7,7 @@ using LockService.Store.Turns;
 namespace LockService.Store.Documents;
 
 /// <summary>Keeps this instance's one <see cref="DocumentRepository{T, TOutcome}"/> for each kind of document. Thread-safe.</summary>
-/// <remarks>A second directory for a kind would have its own writers, whose writes would conflict with those of the first.</remarks>
+/// <remarks>A second repository for a kind would have its own writers, whose writes would conflict with those of the first.</remarks>
 internal sealed class DocumentRepositories(
     DocumentReader reader,
     DocumentCleanup cleanup,
@@ -20,7 +20,7 @@ internal sealed class DocumentRepositories(
 {
     private readonly ConcurrentDictionary<string, object> _byKind = new();
 
-    /// <summary>Returns the kind's directory. Kinds are identified by their names.</summary>
+    /// <summary>Returns the kind's repository. Kinds are identified by their names.</summary>
     internal DocumentRepository<T, TOutcome> GetOrAdd<T, TOutcome>(DocumentFormat<T, TOutcome> format) =>
         (DocumentRepository<T, TOutcome>)
             _byKind.GetOrAdd(format.Name, _ => new DocumentRepository<T, TOutcome>(

@@ -87,7 +87,7 @@ internal sealed class InstanceLiveness(StoreClient store, BatchedReads reads, Ba
     /// Creates this instance's ephemeral znode under a new random name. If the reply is lost, the next call creates a second znode. The
     /// first is harmless, because no waiter refers to it and it disappears with the session.
     /// </summary>
-    private async Task CreateAsync(ZooKeeperClient client, string name, TaskCompletionSource<string> made)
+    private async Task CreateAsync(ZooKeeperClient client, string name, TaskCompletionSource<string> completion)
     {
         try
         {
@@ -101,11 +101,11 @@ internal sealed class InstanceLiveness(StoreClient store, BatchedReads reads, Ba
                 await client.CreateAsync($"{_parent}/{name}", default, CreateMode.Ephemeral);
             }
 
-            made.SetResult(name);
+            completion.SetResult(name);
         }
         catch (Exception e)
         {
-            made.SetException(e);
+            completion.SetException(e);
             throw;
         }
     }

@@ -31,8 +31,8 @@ internal sealed class RequestSizeLimit(SessionManager sessions, CoordinationOpti
     /// <summary>
     /// Updates <see cref="Bytes"/>, unless that was done on the current connection. If the measurement fails, the previous value stays.
     /// </summary>
-    /// <returns>False if the measurement takes longer than <paramref name="atMost"/>. It then continues in the background.</returns>
-    internal async Task<bool> MeasureAsync(TimeSpan atMost, CancellationToken cancellationToken)
+    /// <returns>False if the measurement takes longer than <paramref name="timeout"/>. It then continues in the background.</returns>
+    internal async Task<bool> MeasureAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         Task measurement;
         lock (_gate)
@@ -47,7 +47,7 @@ internal sealed class RequestSizeLimit(SessionManager sessions, CoordinationOpti
             measurement = _measurement;
         }
 
-        await measurement.WaitAsync(atMost, clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await measurement.WaitAsync(timeout, clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
         return measurement.IsCompleted;
     }

@@ -116,8 +116,8 @@ internal ref struct JuteReader(ReadOnlySpan<byte> frame, bool isLenient = false)
     }
 
     /// <summary>Reads the length of a vector. Null (-1) is returned as 0.</summary>
-    /// <param name="smallestItem">The minimum encoded size of one item, used to reject a count that cannot fit in the frame.</param>
-    internal int ReadCount(int smallestItem)
+    /// <param name="minItemBytes">The minimum encoded size of one item, used to reject a count that cannot fit in the frame.</param>
+    internal int ReadCount(int minItemBytes)
     {
         int count = ReadInt();
         if (count is 0 or -1 || (isLenient && count < 0))
@@ -130,7 +130,7 @@ internal ref struct JuteReader(ReadOnlySpan<byte> frame, bool isLenient = false)
             throw new ProtocolException($"a negative length ({count})");
         }
 
-        if (count > _rest.Length / smallestItem)
+        if (count > _rest.Length / minItemBytes)
         {
             throw new ProtocolException($"a vector of {count} items in {_rest.Length} bytes");
         }

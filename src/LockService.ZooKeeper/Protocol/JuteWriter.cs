@@ -7,7 +7,7 @@ namespace LockService.ZooKeeper.Protocol;
 /// <summary>Encodes jute, ZooKeeper's big-endian, length-prefixed binary format, into a pooled buffer that grows as needed.</summary>
 internal sealed class JuteWriter : IDisposable
 {
-    private const int LargestKept = 256 * 1024;
+    private const int MaxRetainedBytes = 256 * 1024;
     private byte[] _buffer = ArrayPool<byte>.Shared.Rent(16 * 1024);
 
     /// <summary>Bytes written since the last <see cref="Clear"/>.</summary>
@@ -26,7 +26,7 @@ internal sealed class JuteWriter : IDisposable
     internal void Clear()
     {
         Length = 0;
-        if (_buffer.Length > LargestKept)
+        if (_buffer.Length > MaxRetainedBytes)
         {
             ArrayPool<byte>.Shared.Return(_buffer);
             _buffer = ArrayPool<byte>.Shared.Rent(16 * 1024);
@@ -99,9 +99,9 @@ internal sealed class JuteWriter : IDisposable
     {
         // Reserve the worst-case size and trim afterwards, which avoids a separate pass to count the bytes.
         int start = Length;
-        Span<byte> room = Take(sizeof(int) + Encoding.UTF8.GetMaxByteCount(value.Length));
-        int bytes = Encoding.UTF8.GetBytes(value, room[sizeof(int)..]);
-        BinaryPrimitives.WriteInt32BigEndian(room, bytes);
+        Span<byte> destination = Take(sizeof(int) + Encoding.UTF8.GetMaxByteCount(value.Length));
+        int bytes = Encoding.UTF8.GetBytes(value, destination[sizeof(int)..]);
+        BinaryPrimitives.WriteInt32BigEndian(destination, bytes);
         Length = start + sizeof(int) + bytes;
     }
 
@@ -148,8 +148,8 @@ internal sealed class JuteWriter : IDisposable
             _buffer = larger;
         }
 
-        Span<byte> room = _buffer.AsSpan(Length, count);
+        Span<byte> destination = _buffer.AsSpan(Length, count);
         Length += count;
-        return room;
+        return destination;
     }
 }

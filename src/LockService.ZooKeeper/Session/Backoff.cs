@@ -24,27 +24,27 @@ internal sealed class Backoff(TimeProvider clock, Random? random = null)
     private static readonly TimeSpan s_stableAfter = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan s_first = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan s_longest = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_leastPerAttempt = TimeSpan.FromSeconds(1.3);
-    private static readonly TimeSpan s_mostPerAttempt = TimeSpan.FromSeconds(1.7);
+    private static readonly TimeSpan s_maxPause = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_minPerAttempt = TimeSpan.FromSeconds(1.3);
+    private static readonly TimeSpan s_maxPerAttempt = TimeSpan.FromSeconds(1.7);
     private readonly Random _random = random ?? Random.Shared;
     private int _rounds;
     private double _tokens = BurstSize;
     private long _refilledAt = clock.GetTimestamp();
 
     /// <summary>Returns the delay before the next attempt.</summary>
-    /// <param name="lasted">How long the last connection was established, or zero if the attempt failed.</param>
+    /// <param name="connectedFor">How long the last connection was established, or zero if the attempt failed.</param>
     /// <param name="roundEnded">Whether the last attempt completed a round of the server list.</param>
-    internal TimeSpan After(TimeSpan lasted, bool roundEnded)
+    internal TimeSpan After(TimeSpan connectedFor, bool roundEnded)
     {
-        TimeSpan pause = OfRound(lasted, roundEnded);
+        TimeSpan pause = OfRound(connectedFor, roundEnded);
         TimeSpan rateLimitDelay = TakeToken();
         return pause > rateLimitDelay ? pause : rateLimitDelay;
     }
 
-    private TimeSpan OfRound(TimeSpan lasted, bool roundEnded)
+    private TimeSpan OfRound(TimeSpan connectedFor, bool roundEnded)
     {
-        if (lasted >= s_stableAfter)
+        if (connectedFor >= s_stableAfter)
         {
             _rounds = 0;
             return TimeSpan.Zero;
@@ -56,9 +56,9 @@ internal sealed class Backoff(TimeProvider clock, Random? random = null)
         }
 
         TimeSpan pause = s_first * Math.Pow(Growth, _rounds);
-        if (pause >= s_longest)
+        if (pause >= s_maxPause)
         {
-            pause = s_longest;
+            pause = s_maxPause;
         }
         else
         {
@@ -75,7 +75,7 @@ internal sealed class Backoff(TimeProvider clock, Random? random = null)
     /// </summary>
     private TimeSpan TakeToken()
     {
-        TimeSpan perAttempt = s_leastPerAttempt + ((s_mostPerAttempt - s_leastPerAttempt) * _random.NextDouble());
+        TimeSpan perAttempt = s_minPerAttempt + ((s_maxPerAttempt - s_minPerAttempt) * _random.NextDouble());
         _tokens = Math.Min(BurstSize, _tokens + (clock.GetElapsedTime(_refilledAt) / perAttempt)) - 1;
         _refilledAt = clock.GetTimestamp();
         return _tokens < 0 ? perAttempt * -_tokens : TimeSpan.Zero;

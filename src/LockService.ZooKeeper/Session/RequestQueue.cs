@@ -24,7 +24,7 @@ internal sealed class RequestQueue
     private const int Pipelined = 8;
 
     /// <summary>The maximum number of requests that the writer moves to <c>_claimed</c> per lock acquisition.</summary>
-    private const int MostClaimed = 256;
+    private const int MaxClaimed = 256;
 
     private readonly Lock _gate = new();
     private readonly Queue<PendingRequest> _queued = new();
@@ -132,7 +132,7 @@ internal sealed class RequestQueue
     }
 
     /// <summary>Blocks until there may be work, the timeout elapses, or <see cref="Wake"/> is called. Called only by the writer.</summary>
-    internal void WaitForWork(TimeSpan atMost) => _work.Wait(atMost, _hasWork);
+    internal void WaitForWork(TimeSpan timeout) => _work.Wait(timeout, _hasWork);
 
     /// <summary>
     /// Yields the CPU when many requests are in flight, so that more requests or replies accumulate and are handled as one batch. Otherwise
@@ -285,7 +285,7 @@ internal sealed class RequestQueue
         {
             lock (_gate)
             {
-                while (_claimed.Count < MostClaimed && _queued.TryDequeue(out PendingRequest? next))
+                while (_claimed.Count < MaxClaimed && _queued.TryDequeue(out PendingRequest? next))
                 {
                     _claimed.Enqueue(next);
                 }

@@ -52,7 +52,7 @@ internal sealed partial class SessionLoop : ClientSession
     private long _disconnectedAt;
     private bool _stopped;
     private long? _connectedSince;
-    private int _unanswered;
+    private int _consecutiveTimeouts;
     private string? _failure;
     private bool _hasReportedTls;
     private bool _everConnected;
@@ -153,8 +153,8 @@ internal sealed partial class SessionLoop : ClientSession
 
             if (end is null)
             {
-                TimeSpan lasted = _connectedSince is { } since ? Options.Clock.GetElapsedTime(since) : TimeSpan.Zero;
-                Pause(_backoff.After(lasted, roundEnded));
+                TimeSpan connectedFor = _connectedSince is { } since ? Options.Clock.GetElapsedTime(since) : TimeSpan.Zero;
+                Pause(_backoff.After(connectedFor, roundEnded));
             }
         }
 
@@ -188,7 +188,7 @@ internal sealed partial class SessionLoop : ClientSession
         }
 
         _losses++;
-        if (failure is TlsRefusedException { IsLasting: true })
+        if (failure is TlsRefusedException { IsPermanent: true })
         {
             if (!_hasReportedTls)
             {
@@ -209,7 +209,8 @@ internal sealed partial class SessionLoop : ClientSession
             }
         }
 
-        _unanswered = _connectedSince is null && failure is SocketException { SocketErrorCode: SocketError.TimedOut } ? _unanswered + 1 : 0;
+        _consecutiveTimeouts =
+            _connectedSince is null && failure is SocketException { SocketErrorCode: SocketError.TimedOut } ? _consecutiveTimeouts + 1 : 0;
         if (_connectedSince is null)
         {
             SetStatus(new SessionStatus(SessionState.Connecting, null, null, Status.Since) { Failure = failure.Message });
@@ -241,7 +242,7 @@ internal sealed partial class SessionLoop : ClientSession
     {
         TimeSpan timeout = Identity.Timeout > TimeSpan.Zero ? Identity.Timeout : Options.SessionTimeout;
         int shares = Math.Max(_servers.Count, 3);
-        return timeout / shares * Math.Min(1 + (_unanswered / shares), shares);
+        return timeout / shares * Math.Min(1 + (_consecutiveTimeouts / shares), shares);
     }
 
     /// <summary>Returns the timeout for the <c>srvr</c> with which a pinned client starts a connection attempt.</summary>
@@ -273,14 +274,14 @@ internal sealed partial class SessionLoop : ClientSession
     private SessionEnd? Establish(FrameConnection connection)
     {
         using var handshake = new Handshake(connection, Options);
-        long asked = Options.Clock.GetTimestamp();
+        long sentAt = Options.Clock.GetTimestamp();
         if (handshake.OpenSession(Identity, _reader.LastZxid) is not { } identity)
         {
             return SessionEnd.Expired;
         }
 
         Identity = identity;
-        Liveness.Answered(asked);
+        Liveness.Answered(sentAt);
         Authenticate(handshake);
         connection.SetIdleLimit(Identity.Timeout * 2 / 3);
         handshake.RegisterWatches(_reader.LastZxid, Watches.Reconnect());

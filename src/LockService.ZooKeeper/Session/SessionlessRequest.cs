@@ -26,11 +26,11 @@ internal static class SessionlessRequest
             using CancellationTokenRegistration abort = cancellationToken.Register(connection.Dispose);
             using Stream stream = await SecureAsync(plain, server, tls, cancellationToken).ConfigureAwait(false);
             await stream.WriteAsync(Encoding.ASCII.GetBytes(word), cancellationToken).ConfigureAwait(false);
-            byte[] answer = new byte[MaxBytes];
+            byte[] response = new byte[MaxBytes];
             return Encoding.UTF8.GetString(
-                answer,
+                response,
                 0,
-                await stream.ReadAtLeastAsync(answer, MaxBytes, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false)
+                await stream.ReadAtLeastAsync(response, MaxBytes, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false)
             );
         }
         catch (Exception e) when (e is SocketException || cancellationToken.IsCancellationRequested)

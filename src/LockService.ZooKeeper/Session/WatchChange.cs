@@ -26,7 +26,7 @@ internal abstract class WatchChange
 }
 
 /// <summary>A read that sets a one-shot watch.</summary>
-internal sealed class OneShotWatchAddition(WatchTable table, WatchKind asked, string serverPath, Watch watch) : WatchChange
+internal sealed class OneShotWatchAddition(WatchTable table, WatchKind requested, string serverPath, Watch watch) : WatchChange
 {
     private bool _asks;
 
@@ -34,7 +34,7 @@ internal sealed class OneShotWatchAddition(WatchTable table, WatchKind asked, st
     /// Decides, as the read is encoded, whether to set its watch flag. The flag is not set if the server already holds a persistent watch
     /// on the path that reports the same events. See the remarks on <see cref="PersistentWatchTable"/> for the reason.
     /// </summary>
-    internal bool Asks() => _asks = table.NeedsWatchFlag(asked, serverPath);
+    internal bool Asks() => _asks = table.NeedsWatchFlag(requested, serverPath);
 
     internal override void Done(WatchKind? kept)
     {

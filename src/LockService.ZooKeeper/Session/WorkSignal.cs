@@ -11,11 +11,11 @@ internal sealed class WorkSignal
     private bool _raised;
 
     /// <summary>Blocks until signalled or until the timeout elapses. Only one thread may wait.</summary>
-    /// <param name="atMost">The timeout.</param>
+    /// <param name="timeout">The timeout.</param>
     /// <param name="hasWork">
     /// Returns true if work is already available. A producer must call <see cref="Wake"/> after making it true.
     /// </param>
-    internal void Wait(TimeSpan atMost, Func<bool> hasWork)
+    internal void Wait(TimeSpan timeout, Func<bool> hasWork)
     {
         lock (_gate)
         {
@@ -26,7 +26,7 @@ internal sealed class WorkSignal
             Interlocked.MemoryBarrier();
             if (!_raised && !hasWork())
             {
-                Monitor.Wait(_gate, atMost);
+                Monitor.Wait(_gate, timeout);
             }
 
             _sleeping = false;

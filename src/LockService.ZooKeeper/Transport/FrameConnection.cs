@@ -14,8 +14,8 @@ namespace LockService.ZooKeeper.Transport;
 /// </remarks>
 internal sealed class FrameConnection : IDisposable
 {
-    private const int UsualBuffer = 64 * 1024;
-    private const int LargestKept = 1024 * 1024;
+    private const int DefaultBufferBytes = 64 * 1024;
+    private const int MaxRetainedBytes = 1024 * 1024;
 
     /// <summary>How often a pending connect checks whether it was aborted.</summary>
     private static readonly TimeSpan s_abortInterval = TimeSpan.FromMilliseconds(50);
@@ -28,7 +28,7 @@ internal sealed class FrameConnection : IDisposable
     private readonly TimeProvider _clock;
     private SocketStream? _transport;
     private volatile Stream? _stream;
-    private byte[] _buffer = ArrayPool<byte>.Shared.Rent(UsualBuffer);
+    private byte[] _buffer = ArrayPool<byte>.Shared.Rent(DefaultBufferBytes);
     private int _start;
     private int _end;
     private volatile bool _aborted;
@@ -145,7 +145,7 @@ internal sealed class FrameConnection : IDisposable
         try
         {
             Send(word);
-            Fill(UsualBuffer);
+            Fill(DefaultBufferBytes);
         }
         catch (Exception e) when (e is EndOfStreamException or SocketException { SocketErrorCode: SocketError.ConnectionReset })
         {
@@ -195,7 +195,7 @@ internal sealed class FrameConnection : IDisposable
     /// The usual approach, a non-blocking connect and a poll, is too costly here. Once a socket has been non-blocking, .NET only emulates
     /// blocking mode on it, and every read then costs a failed system call, a poll and a wake-up (about a third of the client's CPU time).
     /// </remarks>
-    private void Connect(Socket socket, TimeSpan atMost)
+    private void Connect(Socket socket, TimeSpan timeout)
     {
         Exception? failure = null;
         var attempt = new Thread(() =>
@@ -217,7 +217,7 @@ internal sealed class FrameConnection : IDisposable
         attempt.Start();
         while (!attempt.Join(s_abortInterval))
         {
-            if (_aborted || _clock.GetElapsedTime(start) > atMost)
+            if (_aborted || _clock.GetElapsedTime(start) > timeout)
             {
                 socket.Dispose();
                 throw new SocketException((int)(_aborted ? SocketError.OperationAborted : SocketError.TimedOut));
@@ -267,10 +267,10 @@ internal sealed class FrameConnection : IDisposable
         }
 
         // Shrink the buffer again after a large reply.
-        bool oversized = _buffer.Length > LargestKept && Math.Max(wanted, _end - _start) <= UsualBuffer;
+        bool oversized = _buffer.Length > MaxRetainedBytes && Math.Max(wanted, _end - _start) <= DefaultBufferBytes;
         if (_buffer.Length - _start < wanted || oversized)
         {
-            MoveTo(wanted <= _buffer.Length && !oversized ? _buffer : ArrayPool<byte>.Shared.Rent(Math.Max(wanted, UsualBuffer)));
+            MoveTo(wanted <= _buffer.Length && !oversized ? _buffer : ArrayPool<byte>.Shared.Rent(Math.Max(wanted, DefaultBufferBytes)));
         }
         else if (_start == _end)
         {

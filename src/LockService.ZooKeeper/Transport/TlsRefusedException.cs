@@ -6,7 +6,7 @@ namespace LockService.ZooKeeper.Transport;
 internal sealed class TlsRefusedException(string name, Exception cause) : IOException($"TLS with '{name}' failed: {Reasons(cause)}", cause)
 {
     /// <summary>Whether a certificate or key is at fault, so that a retry will fail too. Otherwise the connection may just have broken.</summary>
-    internal bool IsLasting => InnerException is AuthenticationException or UnusableFileException;
+    internal bool IsPermanent => InnerException is AuthenticationException or UnusableFileException;
 
     /// <summary>Joins all messages in the chain, because the outer ones often say only "see inner exception".</summary>
     private static string Reasons(Exception? e)

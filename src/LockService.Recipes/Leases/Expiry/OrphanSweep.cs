@@ -28,7 +28,7 @@ internal sealed class OrphanSweep(
 )
 {
     /// <summary>At least every 30th sweep (about every half hour) is a full one, in case the partial sweeps have missed a lease.</summary>
-    private const int MostPartial = 30;
+    private const int FullSweepPeriod = 30;
 
     private readonly string _parent = LeaseResource.DirectoryOf(options.Root, scanner.Kind);
     private readonly SweepPace _pace = new(options);
@@ -54,7 +54,7 @@ internal sealed class OrphanSweep(
         // Read the commit state first, so that a commit during this sweep makes the next sweep a full one.
         PeerCommitState others = await peers.ReadAsync(cancellationToken);
         int instances = instanceCount.Others;
-        _partial = others == before && instances == _instances ? (_partial + 1) % MostPartial : 0;
+        _partial = others == before && instances == _instances ? (_partial + 1) % FullSweepPeriod : 0;
         _instances = instances;
         bool isScanDue = _partial == 0;
         if (!isScanDue)

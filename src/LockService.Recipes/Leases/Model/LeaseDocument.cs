@@ -211,7 +211,7 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     /// Whether the newcomer may join the waiters. The retry of a waiter is admitted even at the limit. The retry replaces a paused
     /// attempt. It can also arrive before the earlier attempt is known to be disconnected, and may then exceed the limit by 25 %.
     /// </summary>
-    internal bool HasRoomFor(Waiter newcomer) =>
+    internal bool HasCapacityFor(Waiter newcomer) =>
         EarlierAttemptOf(newcomer) switch
         {
             null => WaiterCapacityUsed < 1,

@@ -29,10 +29,10 @@ internal sealed class LeaseStore
         }
     }
 
-    /// <summary>Returns the directory of one of the <see cref="LeaseKind.WithWaiters"/> kinds.</summary>
+    /// <summary>Returns the repository of one of the <see cref="LeaseKind.WithWaiters"/> kinds.</summary>
     internal LeaseRepository Of(LeaseKind kind) => _byFolder[kind.Folder];
 
-    /// <summary>Returns the directory of a kind; null if the kind has no <see cref="LeaseDocument"/>.</summary>
+    /// <summary>Returns the repository of a kind; null if the kind has no <see cref="LeaseDocument"/>.</summary>
     internal LeaseRepository? Find(LeaseKind kind) => _byFolder.GetValueOrDefault(kind.Folder);
 
     /// <inheritdoc cref="LeaseRepository.ReadAsync"/>

@@ -43,9 +43,9 @@ internal sealed class LeaseFeed<TEvent>(
 
     protected override async Task LoadDocumentAsync(ZooKeeperClient client, NodeData node, CancellationToken cancellationToken)
     {
-        if (leaseStore.Find(resource.Kind) is { } reader)
+        if (leaseStore.Find(resource.Kind) is { } repository)
         {
-            _loaded = await reader.LoadAsync(client, resource.Name, node, cancellationToken);
+            _loaded = await repository.LoadAsync(client, resource.Name, node, cancellationToken);
         }
         else
         {

@@ -10,7 +10,7 @@ namespace LockService.Recipes.Leases.Termination;
 /// <summary>A lease that a multi-resource transaction requires to be held. A derived class can also release it.</summary>
 internal class LeaseParticipant(LeaseBindingsReader bindings, LeaseId leaseId) : TransactionParticipant(leaseId.Path)
 {
-    private bool _isAsked;
+    private bool _isRequired;
     private List<string>? _freeSlots;
 
     protected LeaseId Lease => leaseId;
@@ -28,12 +28,12 @@ internal class LeaseParticipant(LeaseBindingsReader bindings, LeaseId leaseId) :
     /// Whether the write must include this lease: the transaction refers to it, and it existed when it was read. An ended lease needs no
     /// check, because it can never become held again.
     /// </summary>
-    internal override bool IsUsed => _isAsked && Record is not null;
+    internal override bool IsUsed => _isRequired && Record is not null;
 
     /// <summary>Returns whether the lease is held, and makes the transaction conditional on that.</summary>
     internal bool TryRequireHeld()
     {
-        _isAsked = true;
+        _isRequired = true;
         return Record is not null && !IsReleased;
     }
 
@@ -71,7 +71,7 @@ internal class LeaseParticipant(LeaseBindingsReader bindings, LeaseId leaseId) :
     {
         Record = nodes is [{ } node] ? LeaseRecord.ParseOrThrow(node.Data) : null;
         IsReleased = false;
-        _isAsked = false;
+        _isRequired = false;
         _freeSlots = null;
         if (nodes[0]?.Stat.ChildCount > 0)
         {

@@ -137,7 +137,7 @@ internal sealed class Acquisition(
     /// </summary>
     private WaiterResponse ApplyEvent(WaiterEvent @event)
     {
-        bool isRetryable = request.IdempotencyRecord is not null && request.Options.IsAnswered?.Invoke() != true;
+        bool isRetryable = request.IdempotencyRecord is not null && request.Options.HasFinalResponse?.Invoke() != true;
         WaiterTransition next = WaiterStateMachine.Next(_state, @event, isRetryable);
         _state = next.State;
         switch (next.Action)

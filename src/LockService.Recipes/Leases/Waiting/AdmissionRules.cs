@@ -41,7 +41,7 @@ internal static class AdmissionRules
             return (WaiterEvent.Granted, next);
         }
 
-        if (request.MayWait && !document.HasRoomFor(newcomer))
+        if (request.MayWait && !document.HasCapacityFor(newcomer))
         {
             return (WaiterEvent.TooManyWaiters, document);
         }

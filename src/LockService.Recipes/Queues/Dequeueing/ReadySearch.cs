@@ -14,7 +14,7 @@ internal sealed class ReadySearch(QueueReader reader, Action<SegmentName, Segmen
     /// If the search spans at most this many segments, they are listed directly. Otherwise their child counts are read first, to skip the
     /// segments without ready messages.
     /// </summary>
-    private const int Few = 2;
+    private const int MaxDirectlyListedSegments = 2;
 
     /// <summary>The number of segments whose sizes are read together.</summary>
     private const int SizesAtOnce = 100;
@@ -42,7 +42,7 @@ internal sealed class ReadySearch(QueueReader reader, Action<SegmentName, Segmen
         SegmentName first = new MessageName(priority, bound, 0).Segment;
         SegmentName last = listed is not null ? first : new MessageName(priority, next - 1, 0).Segment;
         IReadOnlyList<SegmentName> candidates;
-        if (last.Index - first.Index < Few)
+        if (last.Index - first.Index < MaxDirectlyListedSegments)
         {
             candidates = [.. Enumerable.Range(0, (int)(last.Index - first.Index) + 1).Select(i => first with { Index = first.Index + i })];
         }

@@ -117,7 +117,7 @@ public sealed class LeaseDocumentTests
         Waiter attempt = Newcomer("attempt", 0) with { Key = new("1/k", "") };
         var document = new LeaseDocument { Waiters = [.. Enumerable.Repeat(attempt, attempts)] };
 
-        Assert.Equal(isAdmitted, document.HasRoomFor(attempt));
+        Assert.Equal(isAdmitted, document.HasCapacityFor(attempt));
     }
 
     [Fact]
