@@ -84,7 +84,7 @@ internal static class LeaseEndpoints
         // A token does not reveal its resource, so any client that may read some leasable resource may open this stream.
         RequestAuthorizer.RequireSomeReadable(context, LeaseKind.RevocableFolders);
         Subscription<RevokedLease> events = await bulkLeases.ListenToRevokedAsync(last.Value, cancellationToken);
-        return EventStream.Of(events, LeaseTranslation.ToSent);
+        return EventStream.Of(events, LeaseTranslation.ToSent, hasLargeSnapshots: false);
     }
 
     /// <summary>Get a lease</summary>
@@ -114,6 +114,6 @@ internal static class LeaseEndpoints
     )
     {
         Subscription<LeaseEvent>? events = await locks.ListenToLeaseAsync(path.LeaseId, cancellationToken);
-        return events is null ? new LeaseLost() : EventStream.Of(events, LockEventStream.ToSent);
+        return events is null ? new LeaseLost() : EventStream.Of(events, LockEventStream.ToSent, hasLargeSnapshots: false);
     }
 }

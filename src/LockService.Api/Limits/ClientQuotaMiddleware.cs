@@ -46,8 +46,8 @@ internal sealed class ClientQuotaMiddleware(
 
         bool isKnown = context.Principal is not null;
         QuotaOptions options = quotas.CurrentValue;
-        bool hasShare = options.PrincipalSharePercent < 100 || isKnown;
-        int percent = hasShare ? options.SharePercent : 100;
+        int percent = options.SharePercentOf(isKnown);
+        bool hasShare = percent < 100 || isKnown;
         StoreAccount.Current = hasShare ? CallerAddress.NameOf(context) : null;
         if (options.RequestsPerSecond is { } limit)
         {

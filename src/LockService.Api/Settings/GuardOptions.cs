@@ -22,7 +22,8 @@ internal sealed class GuardOptions : IValidatableObject
 
     /// <summary>
     /// The MiB of large responses that may wait for clients to read them. A client that has used its share gets no further large response;
-    /// at twice this limit the slowest clients are disconnected. Default: 32.
+    /// at twice this limit the slowest clients are disconnected. Events and configuration values have a second budget of this size.
+    /// Default: 32.
     /// </summary>
     [Range(8, 16_384)]
     public int MaxUnreadMegabytes { get; set; } = 32;

@@ -44,6 +44,9 @@ internal sealed class QuotaOptions : IValidatableObject
         }
     }
 
+    /// <summary>The percentage that applies to a principal, or to an anonymous address.</summary>
+    internal int SharePercentOf(bool isPrincipal) => isPrincipal ? SharePercent : PrincipalSharePercent ?? 100;
+
     internal CoordinationOptions ApplyTo(CoordinationOptions options) =>
         options with
         {

@@ -31,6 +31,7 @@ public sealed class CertificateAuthenticationHandlerTests : IAsyncLifetime
                 $"--LockService:ClientAuthorityFile={PathOf("authority.crt")}",
                 $"--Kestrel:Certificates:Default:Path={PathOf("server.crt")}",
                 $"--Kestrel:Certificates:Default:KeyPath={PathOf("server.key")}",
+                "--Kestrel:EndpointDefaults:Protocols=Http1AndHttp2",
             ],
             _address,
             _clocks.AddTo

@@ -45,6 +45,7 @@ public sealed class DeadPeerDetectionTests : IAsyncLifetime
                 $"--LockService:DataDirectory={PathOf("data")}",
                 $"--Kestrel:Certificates:Default:Path={PathOf("server.crt")}",
                 $"--Kestrel:Certificates:Default:KeyPath={PathOf("server.key")}",
+                "--Kestrel:EndpointDefaults:Protocols=Http1AndHttp2",
             ],
             _secure
         );

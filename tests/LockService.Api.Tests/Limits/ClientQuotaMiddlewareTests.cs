@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Claims;
 using System.Text;
+using LockService.Api.Http;
 using LockService.Api.Limits;
 using LockService.Api.Problems;
 using LockService.Testing;
@@ -232,7 +233,9 @@ public sealed class ClientQuotaMiddlewareTests
         ActivatorUtilities.CreateInstance<ClientQuotaMiddleware>(
             TestSettings.Load(TestSettings.Arguments(["MaxWaiters=4", .. settings])),
             next,
-            new UnreadResponseLimiter(maxBytes: 32 << 20, TimeProvider.System, NullLogger<UnreadResponseLimiter>.Instance)
+            new UnreadResponseLimiter(
+                new ResponseWriter(maxBytes: 32 << 20, _ => "", TimeProvider.System, NullLogger<ResponseWriter>.Instance)
+            )
         );
 
     /// <summary>Creates a request to an endpoint that may wait.</summary>

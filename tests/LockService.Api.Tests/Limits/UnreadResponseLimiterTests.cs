@@ -3,7 +3,8 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
-using LockService.Api.Limits;
+using LockService.Api.Connections;
+using LockService.Api.Http;
 using LockService.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -23,7 +24,7 @@ public sealed class UnreadResponseLimiterTests
     {
         var clock = new FakeTimeProvider();
         await using InProcessService service = await InProcessService.StartOnAsync("", [], secure: null, services =>
-            services.AddSingleton(_ => new UnreadResponseLimiter(8 << 20, clock, NullLogger<UnreadResponseLimiter>.Instance))
+            services.AddSingleton(_ => new ResponseWriter(8 << 20, CallerAddress.NameOf, clock, NullLogger<ResponseWriter>.Instance))
         );
         await EnqueueAsync(service.Caller);
         List<TcpClient> silent = [];
@@ -42,7 +43,7 @@ public sealed class UnreadResponseLimiterTests
         (await service.Caller.PostAsync("/v1/locks/a/acquire")).Expect(200);
         await Eventually.TrueAsync("the clients that do not read are disconnected", async () =>
         {
-            clock.Advance(UnreadResponseLimiter.ReadingTime);
+            clock.Advance(ResponseWriter.ReadingTime);
             return (await service.Caller.GetAsync(Messages)).Status == HttpStatusCode.OK;
         });
         silent.ForEach(client => client.Dispose());

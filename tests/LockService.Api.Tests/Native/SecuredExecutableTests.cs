@@ -43,6 +43,7 @@ public sealed class SecuredExecutableTests : IAsyncLifetime
             "--LockService:AuditAllRequests=true",
             $"--Kestrel:Certificates:Default:Path={PathOf("tls.crt")}",
             $"--Kestrel:Certificates:Default:KeyPath={PathOf("tls.key")}",
+            "--Kestrel:EndpointDefaults:Protocols=Http1AndHttp2",
         ];
         _service = await ServiceProcess.StartPatientAsync("", [], settings, _address);
         await _service.ReadyAsync();

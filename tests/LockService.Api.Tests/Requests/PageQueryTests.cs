@@ -1,3 +1,4 @@
+using LockService.Api.Http;
 using LockService.Api.Limits;
 using LockService.Api.Requests;
 using LockService.Store.Requests;
@@ -15,7 +16,9 @@ public sealed class PageQueryTests
     public async Task Page_with_a_delimiter_ends_when_its_values_reach_the_size_limit()
     {
         await using ServiceProvider services = new ServiceCollection()
-            .AddSingleton(_ => new UnreadResponseLimiter(1 << 20, TimeProvider.System, NullLogger<UnreadResponseLimiter>.Instance))
+            .AddSingleton(_ => new UnreadResponseLimiter(
+                new ResponseWriter(1 << 20, _ => "", TimeProvider.System, NullLogger<ResponseWriter>.Instance)
+            ))
             .BuildServiceProvider();
         var context = new DefaultHttpContext { RequestServices = services };
         context.Request.QueryString = new QueryString("?delimiter=/&limit=50");

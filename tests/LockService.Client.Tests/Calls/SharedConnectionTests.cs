@@ -34,6 +34,7 @@ public sealed class SharedConnectionTests : IAsyncLifetime
                 ["urls"] = "https://127.0.0.1:0",
                 ["Kestrel:Certificates:Default:Path"] = PathOf("server.crt"),
                 ["Kestrel:Certificates:Default:KeyPath"] = PathOf("server.key"),
+                ["Kestrel:EndpointDefaults:Protocols"] = "Http1AndHttp2",
             }
         );
         _backend = new Link(_host.Url.Port);

@@ -1,4 +1,5 @@
 using System.Reflection;
+using LockService.Api.Http;
 using LockService.Api.Requests;
 using LockService.Recipes.Preview.Configuration.Storage;
 using Microsoft.AspNetCore.Http.Metadata;
@@ -11,11 +12,6 @@ namespace LockService.Api.Preview.Configuration;
 internal sealed class ConfigValueResult(ConfigValue value, string tag) : IResult, IEndpointMetadataProvider
 {
     internal const string VersionHeader = "X-Config-Version";
-
-    /// <summary>
-    /// The size of each write. All readers of a value share one copy, and Kestrel buffers only about this much per reader.
-    /// </summary>
-    private const int PartBytes = 32 * 1024;
 
     public async Task ExecuteAsync(HttpContext httpContext)
     {
@@ -31,11 +27,8 @@ internal sealed class ConfigValueResult(ConfigValue value, string tag) : IResult
             return;
         }
 
-        ReadOnlyMemory<byte> body = value.Body!.Value;
-        for (int from = 0; from < body.Length; from += PartBytes)
-        {
-            await response.BodyWriter.WriteAsync(body.Slice(from, Math.Min(PartBytes, body.Length - from)), httpContext.RequestAborted);
-        }
+        // Readers share a value only while it is cached, so it must count towards a budget.
+        await ResponseWriter.WriteAsync(httpContext, value.Body!.Value, isWatcher: true);
     }
 
     public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder)

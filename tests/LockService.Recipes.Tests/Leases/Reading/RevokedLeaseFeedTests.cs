@@ -69,7 +69,8 @@ public sealed class RevokedLeaseFeedTests(ZooKeeperFixture zooKeeper) : IClassFi
             NetworkFaults.Disconnect(network, s_second);
             await other.Locks.ForceReleaseAsync("missed", s_break);
 
-            Assert.True(Assert.Single(await revoked.ReadAsync(10 * s_second, default)).IsResync);
+            Assert.Empty(await revoked.ReadAsync(10 * s_second, default));
+            Assert.True(Assert.Single(await revoked.ReadAsync(s_second, default)).IsResync);
             await other.Locks.ForceReleaseAsync("later", s_break);
             Assert.Equal(later.FencingToken, Assert.Single(await revoked.ReadAsync(s_second, default)).FencingToken);
         });

@@ -26,7 +26,8 @@ public sealed class DeadLetterFeedTests
             network.Cut();
             await RejectNextAsync();
 
-            QueueEvent resync = Assert.Single(await events.ReadAsync(10 * s_second, default));
+            Assert.Empty(await events.ReadAsync(10 * s_second, default));
+            QueueEvent resync = Assert.Single(await events.ReadAsync(s_second, default));
             Assert.Equal((QueueEventType.Resync, 1L), (resync.Type, resync.State!.DeadLettered));
             await RejectNextAsync();
             Assert.Equal(ids[1], Assert.Single(await events.ReadAsync(s_second, default)).MessageId);

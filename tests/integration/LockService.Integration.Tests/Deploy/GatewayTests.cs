@@ -9,7 +9,8 @@ using Xunit;
 namespace LockService.Integration.Tests.Deploy;
 
 /// <summary>
-/// Caddy with a plain <c>reverse_proxy</c> in front of an HTTPS instance. It puts the requests of all its clients on one HTTP/2 connection.
+/// Caddy with a plain <c>reverse_proxy</c> in front of an HTTPS instance that has HTTP/2 turned on. Caddy then puts the requests of all
+/// its clients on one connection.
 /// </summary>
 public sealed partial class GatewayTests : IAsyncLifetime
 {
@@ -41,6 +42,7 @@ public sealed partial class GatewayTests : IAsyncLifetime
             "--LockService:Store=memory",
             $"--Kestrel:Certificates:Default:Path={PathOf("tls.crt")}",
             $"--Kestrel:Certificates:Default:KeyPath={PathOf("tls.key")}",
+            "--Kestrel:EndpointDefaults:Protocols=Http1AndHttp2",
         ];
         _service = await ServiceProcess.StartPatientAsync("", [], settings, secure);
         string caddyfile = $$"""
