@@ -1,8 +1,6 @@
 using System.Buffers;
-using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
 using System.Net;
-using LockService.Api.Limits.Limiters;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -11,10 +9,10 @@ namespace LockService.Api.Connections;
 /// <summary>Wraps a connection to bound the CPU time that its TLS handshake can take from other clients.</summary>
 /// <remarks>
 /// <para>
-/// The TLS library verifies every signature in a client's chain, on a pool thread, before any callback can look at the chain. A stranger
-/// who sends issuers with expensive keys could occupy the whole pool, and holders would lose their leases. The only control is over the
-/// library's input: a handshake gets at most <see cref="MaxBytes"/>, and gets them only while it holds a slot. It returns the slot
-/// whenever it waits for the client, so a slow client holds none.
+/// The TLS library signs each handshake on a pool thread, and verifies every signature in a client's chain before any callback can look at
+/// the chain. A fleet that reconnects, or a stranger who sends issuers with expensive keys, could occupy the whole pool, and holders would
+/// lose their leases. The only control is over the library's input: a handshake gets at most <see cref="MaxBytes"/>, and gets them only
+/// while it holds a slot. It returns the slot whenever it waits for the client, so a slow client holds none.
 /// </para>
 /// <para>The handshake's steps run one after another, so this class needs no lock.</para>
 /// </remarks>
@@ -28,12 +26,13 @@ internal sealed class ThrottledTlsConnection : ConnectionContext
 
     private readonly ConnectionContext _connection;
     private readonly Reader _reader;
+    private IDuplexPipe _transport;
 
     internal ThrottledTlsConnection(ConnectionContext connection, IPAddress source, HandshakeLimiter limiter)
     {
         _connection = connection;
         _reader = new Reader(connection.Transport.Input, source, limiter, connection.ConnectionClosed);
-        Transport = new DuplexPipe(_reader, connection.Transport.Output);
+        _transport = new DuplexPipe(_reader, connection.Transport.Output);
         ConnectionId = connection.ConnectionId;
         ConnectionClosed = connection.ConnectionClosed;
         Items = connection.Items;
@@ -44,10 +43,10 @@ internal sealed class ThrottledTlsConnection : ConnectionContext
     /// <summary>Kestrel has no event for the end of a handshake, but it then replaces the transport with the decrypted one.</summary>
     public override IDuplexPipe Transport
     {
-        get;
+        get => _transport;
         set
         {
-            field = value;
+            _transport = value;
             _reader.End();
         }
     }
@@ -57,9 +56,6 @@ internal sealed class ThrottledTlsConnection : ConnectionContext
     public override IDictionary<object, object?> Items { get; set; }
 
     public override IFeatureCollection Features => _connection.Features;
-
-    /// <summary>Starts to apply the limits. A connection that is not asked for a certificate has none.</summary>
-    internal void Begin() => _reader.Begin();
 
     public override void Abort(ConnectionAbortedException abortReason) => _connection.Abort(abortReason);
 
@@ -71,14 +67,15 @@ internal sealed class ThrottledTlsConnection : ConnectionContext
 
     private sealed record DuplexPipe(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 
-    [SuppressMessage("Design", "CA1001", Justification = "End returns the slot, and the reader stays in use after that.")]
     private sealed class Reader(PipeReader input, IPAddress source, HandshakeLimiter limiter, CancellationToken closed) : PipeReader
     {
-        private bool _isLimited;
+        private bool _isLimited = true;
         private bool _isLong;
         private long _consumed;
         private ReadOnlySequence<byte> _offered;
-        private FairLimiterSlot? _slot;
+
+        /// <summary>The queue whose slot this handshake holds, or null.</summary>
+        private HandshakeQueue? _slot;
 
         public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
         {
@@ -112,8 +109,6 @@ internal sealed class ThrottledTlsConnection : ConnectionContext
 
         public override void Complete(Exception? exception = null) => input.Complete(exception);
 
-        internal void Begin() => _isLimited = true;
-
         internal void End()
         {
             _isLimited = false;
@@ -144,11 +139,13 @@ internal sealed class ThrottledTlsConnection : ConnectionContext
             if (_slot is null)
             {
                 using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, closed);
-                _slot = new FairLimiterSlot(_isLong ? limiter.Long : limiter.Ordinary, source.ToString());
-                if (!await _slot.TakeAsync(Timeout.InfiniteTimeSpan, stop.Token))
+                HandshakeQueue queue = _isLong ? limiter.Long : limiter.Ordinary;
+                if (!await queue.WaitAsync(source, hasBegun: _consumed > 0, stop.Token))
                 {
                     throw new IOException("The TLS handshake ended while it waited for other handshakes.");
                 }
+
+                _slot = queue;
             }
 
             return new ReadResult(_offered, read.IsCanceled, read.IsCompleted && _offered.Length == read.Buffer.Length);
@@ -156,7 +153,7 @@ internal sealed class ThrottledTlsConnection : ConnectionContext
 
         private void ReturnSlot()
         {
-            _slot?.Dispose();
+            _slot?.Release();
             _slot = null;
         }
     }
