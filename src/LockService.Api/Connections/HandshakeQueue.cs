@@ -81,7 +81,7 @@ internal sealed class HandshakeQueue(int slots)
             bool isBusyTurn = _quiet.Count == 0 || (_busy.Count > 0 && _turns % 2 == 0);
             SortedSet<Step> queue = isBusyTurn ? _busy : _quiet;
             bool isOldestTurn = queue.Count <= MaxShortQueue || _turns % TurnsPerOldest == 0;
-            Complete(isOldestTurn ? queue.Min! : queue.Max!, hasSlot: true);
+            Complete(isOldestTurn ? queue.MinBy(step => step.Priority.Arrival)! : queue.Max!, hasSlot: true);
         }
     }
 

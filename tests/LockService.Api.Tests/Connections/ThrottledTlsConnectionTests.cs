@@ -83,8 +83,10 @@ public sealed class ThrottledTlsConnectionTests
         Assert.Contains(0, order[..20]);
     }
 
-    [Fact]
-    public async Task Handshake_that_has_begun_precedes_newer_ones()
+    [Theory]
+    [InlineData(3)]
+    [InlineData(100)]
+    public async Task Handshake_that_has_begun_precedes_newer_ones(int count)
     {
         await using ThrottledTlsConnection running = await ConnectAsync("10.0.2.1", 100);
         var sent = new Pipe();
@@ -95,7 +97,7 @@ public sealed class ThrottledTlsConnectionTests
         await ReadAsync(running);
         await sent.Writer.WriteAsync(new byte[100]);
         await Eventually.TrueAsync("the second step is queued", () => _limiter.Ordinary.Queued == 1);
-        Task[] newer = [.. Enumerable.Range(0, 100).Select(i => _limiter.Ordinary.WaitAsync(new IPAddress(i), hasBegun: false, default))];
+        Task[] newer = [.. Enumerable.Range(0, count).Select(i => _limiter.Ordinary.WaitAsync(new IPAddress(i), hasBegun: false, default))];
 
         await running.DisposeAsync();
 
