@@ -94,6 +94,31 @@ public sealed class AbortedBatchTests
             Task<CommitResult> CreateAsync() => pipelines.CommitAsync(TestWrites.Creation("/a"), default);
         });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Pairs_of_dependent_writes_in_a_batch_do_not_cost_one_round_trip_each(bool touchOneZnode) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = cluster.StartDistant(1, latencyMs: 5)[0];
+            CommitPipelines pipelines = instance.Get<CommitPipelines>();
+            pipelines.SimulateHeavyLoad();
+            string[] paths = [.. Enumerable.Range(0, 50).Select(i => $"/{i}")];
+            await Task.WhenAll(paths.Append("/common").Select(path => pipelines.CommitAsync(TestWrites.Creation(path), default)));
+            TimeSpan start = cluster.Now;
+
+            CommitResult[] results = await Task.WhenAll(paths.SelectMany(path => (Task<CommitResult>[])[SetAsync(path), SetAsync(path)]));
+
+            Assert.All(results.Chunk(2), pair => Assert.Equal([ErrorCode.Ok, ErrorCode.BadVersion], pair.Select(result => result.Error)));
+            Assert.InRange((cluster.Now - start) / TimeSpan.FromMilliseconds(10), 1, 8);
+
+            Task<CommitResult> SetAsync(string path)
+            {
+                AtomicWrite write = new AtomicWrite(path).SetData(path, default, 0);
+                return pipelines.CommitAsync(touchOneZnode ? write.Touch("/common") : write, default);
+            }
+        });
+
     /// <summary>Batches two writes behind a stalled one, and delays the batch's reply past the first write's deadline of 2.5 s.</summary>
     private static async Task<T> RunInOneBatchAsync<T>(
         VirtualCluster cluster,
