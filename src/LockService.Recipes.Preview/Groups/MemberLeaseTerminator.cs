@@ -1,4 +1,5 @@
 using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Holding;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Leases.Reading;
@@ -25,10 +26,25 @@ internal sealed class MemberLeaseTerminator(
     StoreClient store,
     TransactionRunner transactions,
     EmptyGroupCleanup emptyGroups,
-    CoordinationOptions options
+    CoordinationOptions options,
+    TimeProvider clock
 ) : ILeaseTerminator
 {
-    public async Task<bool> EndAsync(LeaseId leaseId, HolderRemoval removal, Deadline deadline, IdempotencyRecord? record = null)
+    private readonly HolderRequestQueue<bool> _queue = new(clock);
+
+    public Task<bool> EndAsync(LeaseId leaseId, HolderRemoval removal, Deadline deadline, IdempotencyRecord? record = null) =>
+        _queue.RunAsync(
+            [leaseId.Path],
+            terms: null,
+            () => DeleteAsync(leaseId, removal, deadline, record),
+            deadline,
+            CancellationToken.None
+        );
+
+    /// <summary>Creates the participant through which a transaction can release a member's lease.</summary>
+    internal LeaseParticipant Enlist(LeaseId leaseId) => new MemberParticipant(this, bindings, leaseId);
+
+    private async Task<bool> DeleteAsync(LeaseId leaseId, HolderRemoval removal, Deadline deadline, IdempotencyRecord? record)
     {
         // The lease's znode names the znode that reserves the member's name.
         var held = expiryTable.Known(leaseId.Path)?.Content as RecordWithToken;
@@ -51,9 +67,6 @@ internal sealed class MemberLeaseTerminator(
         OnEnded(leaseId, removal);
         return true;
     }
-
-    /// <summary>Creates the participant through which a transaction can release a member's lease.</summary>
-    internal LeaseParticipant Enlist(LeaseId leaseId) => new MemberParticipant(this, bindings, leaseId);
 
     /// <summary>Records that a member's lease has ended, and schedules the deletion of the group in case it is now empty.</summary>
     private void OnEnded(LeaseId leaseId, HolderRemoval removal)

@@ -80,7 +80,7 @@ internal sealed class ConsumerRequestHandler(
 
     /// <inheritdoc cref="QueueRecipe.AckAsync" path="/summary"/>
     internal Task<IReadOnlyList<string>> AckAsync(LocalQueue queue, IReadOnlyList<string> leaseIds, CancellationToken cancellationToken) =>
-        operations.ChangeAsync(queue.TailCache, leaseIds, (_, _) => null, isExtension: false, NewDeadline(), cancellationToken);
+        operations.EndAsync(queue.TailCache, leaseIds, (_, _) => null, NewDeadline(), cancellationToken);
 
     /// <inheritdoc cref="QueueRecipe.EnlistAck" path="/summary"/>
     internal AckParticipant EnlistAck(LocalQueue queue, IReadOnlyList<string> leaseIds) =>
@@ -108,12 +108,11 @@ internal sealed class ConsumerRequestHandler(
         // this optional text from using up the remaining capacity.
         reason = quotas.IsNearlyFull ? null : reason;
         TimeSpan postponement = outcome == DeliveryEnd.Released ? delay.GetValueOrDefault() : TimeSpan.Zero;
-        return await operations.ChangeAsync(
+        return await operations.EndAsync(
             queue.TailCache,
             leaseIds,
             (leased, settings) =>
                 leased.Ended(settings, outcome, reason, delay, sharedClock.Latest).Postponed(postponement, sharedClock.WallMs),
-            isExtension: false,
             NewDeadline(),
             cancellationToken
         );

@@ -12,13 +12,20 @@ namespace LockService.Recipes.Leases.Holding;
 /// </param>
 internal readonly record struct RenewTerms(TimeSpan? Ttl, TimeSpan Waited = default)
 {
-    /// <summary>Adds further operations to the renewal's transaction; null for none.</summary>
+    /// <summary>Adds further operations to the renewal's transaction; null for none. Such a renewal is never shared.</summary>
     internal Action<AtomicWrite>? ExtraOperations { get; init; }
 
     /// <summary>Adds the idempotency record, if any, of a request that does more than renew the lease.</summary>
-    internal RenewTerms WithRecord(IdempotencyRecord? record, LeaseId leaseId) =>
-        this with
+    internal RenewTerms WithRecord(IdempotencyRecord? record, LeaseId leaseId)
+    {
+        if (record is null)
         {
-            ExtraOperations = ExtraOperations + (write => record?.AddTo(write, LeaseId.ToOutcome(leaseId.Text))),
+            return this;
+        }
+
+        return this with
+        {
+            ExtraOperations = ExtraOperations + (write => record.AddTo(write, LeaseId.ToOutcome(leaseId.Text))),
         };
+    }
 }

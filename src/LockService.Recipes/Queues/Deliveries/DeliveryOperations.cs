@@ -1,3 +1,4 @@
+using LockService.Recipes.Leases.Holding;
 using LockService.Recipes.Leases.Tracking;
 using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
@@ -12,7 +13,8 @@ namespace LockService.Recipes.Queues.Deliveries;
 /// <remarks>
 /// A request may name several leases. Those that are still held are changed in one write, and the others are reported as lost. The first
 /// attempt trusts the delivery records that this instance has cached, because the write checks their versions. A lease is never reported as
-/// lost on the basis of the cache; its znode is read first.
+/// lost on the basis of the cache; its znode is read first. An instance executes the requests for one lease one after another
+/// (<see cref="HolderRequestQueue{TResult}"/>).
 /// </remarks>
 internal sealed class DeliveryOperations(
     QueueTransactions transactions,
@@ -20,15 +22,118 @@ internal sealed class DeliveryOperations(
     QueueWriter writer,
     QueueStore store,
     LeaseExpiryTable expiryTable,
-    SharedClock sharedClock
+    SharedClock sharedClock,
+    TimeProvider clock
 )
 {
+    private readonly HolderRequestQueue<IReadOnlyList<string>> _queue = new(clock);
+
     /// <summary>
-    /// Replaces the delivery record of each leased message with the result of <paramref name="next"/>, or deletes the message if that
-    /// result is null.
+    /// Ends leases: replaces the delivery record of each leased message with the result of <paramref name="next"/>, or deletes the message
+    /// if that result is null.
     /// </summary>
     /// <returns>The leases that had already ended, in the order given.</returns>
-    internal Task<IReadOnlyList<string>> ChangeAsync(
+    internal Task<IReadOnlyList<string>> EndAsync(
+        QueueTailCache tailCache,
+        IReadOnlyList<string> leaseIds,
+        Func<DeliveryRecord, QueueSettings, DeliveryRecord?> next,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    ) =>
+        _queue.RunAsync(
+            KeysOf(tailCache, leaseIds),
+            terms: null,
+            () => ChangeAsync(tailCache, leaseIds, next, isExtension: false, deadline, cancellationToken),
+            deadline,
+            cancellationToken
+        );
+
+    /// <summary>Creates the participant through which a transaction on several resources can acknowledge any of these leases.</summary>
+    internal AckParticipant NewParticipant(QueueTailCache tailCache, IReadOnlyList<string> leaseIds) =>
+        new(tailCache, writer, deliveries, async deadline =>
+        {
+            DeliveryId[] wanted = Parse(leaseIds);
+            VersionedTail? tail = await FindAsync(tailCache, wanted, useCache: false, deadline);
+            if (tail is null)
+            {
+                return null;
+            }
+
+            IReadOnlyDictionary<DeliveryId, VersionedDelivery> held = await FindHeldAsync(tail.Tree, wanted, useCache: false, deadline);
+            return (tail.Tree, held);
+        });
+
+    /// <summary>
+    /// Restarts leases. A lease's duration never decreases. Otherwise a delayed extension could commit after a longer one, and the message
+    /// would be redelivered while its consumer counts on the longer time.
+    /// </summary>
+    /// <returns>The leases that have ended, in the order given.</returns>
+    internal async Task<IReadOnlyList<string>> ExtendAsync(
+        QueueTailCache tailCache,
+        IReadOnlyList<string> leaseIds,
+        TimeSpan atLeast,
+        Deadline deadline,
+        CancellationToken cancellationToken = default
+    )
+    {
+        IReadOnlyList<string> lost = await _queue.RunAsync(KeysOf(tailCache, leaseIds), atLeast, WriteAsync, deadline, cancellationToken);
+
+        // The result may be that of a copy, which lists the same leases in another order.
+        return [.. leaseIds.Where(lost.Contains)];
+
+        Task<IReadOnlyList<string>> WriteAsync() =>
+            ChangeAsync(
+                tailCache,
+                leaseIds,
+                (leased, _) => leased with { LeaseMs = Math.Max(leased.LeaseMs, (long)atLeast.TotalMilliseconds) },
+                isExtension: true,
+                deadline,
+                CancellationToken.None
+            );
+    }
+
+    /// <summary>
+    /// Replays a dequeue for a retry with the same idempotency key, returning the same messages with the same lease ids. The leases are
+    /// restarted first, and those that have ended are left out.
+    /// </summary>
+    internal async Task<IReadOnlyList<LeasedMessage>> ReplayAsync(
+        QueueTailCache tailCache,
+        IReadOnlyList<string> leaseIds,
+        TimeSpan lease,
+        Deadline deadline
+    )
+    {
+        IReadOnlyList<string> lost = await ExtendAsync(tailCache, leaseIds, lease, deadline);
+        DeliveryId[] held = [.. leaseIds.Except(lost).Select(DeliveryId.Parse).OfType<DeliveryId>()];
+        if (held.Length == 0 || tailCache.Tail is not { } tail)
+        {
+            return [];
+        }
+
+        var batch = new ReadBatch();
+        foreach (DeliveryId id in held)
+        {
+            batch.GetData(tail.Tree.Message(id.Message)).GetData(tail.Tree.Delivery(id.Message));
+        }
+
+        ReadBatchResult read = await store.ReadAsync((client, token) => client.ReadAsync(batch, token), deadline);
+        var messages = new List<LeasedMessage>();
+        for (int i = 0; i < held.Length; i++)
+        {
+            if (read.Data(2 * i) is { } message && VersionedDelivery.From(held[i].Message, read.Data((2 * i) + 1)) is { } delivery)
+            {
+                messages.Add(LeasedMessage.Of(held[i], MessageContent.Of(held[i].Message, message), delivery.Record.DeliveryCount, lease));
+            }
+        }
+
+        return messages;
+    }
+
+    /// <summary>The keys name the queue, because a lease id that is sent to the wrong queue has a different result.</summary>
+    private static string[] KeysOf(QueueTailCache tailCache, IReadOnlyList<string> leaseIds) =>
+        [.. leaseIds.Distinct().Select(leaseId => $"{tailCache.Pointer}/{leaseId}")];
+
+    private Task<IReadOnlyList<string>> ChangeAsync(
         QueueTailCache tailCache,
         IReadOnlyList<string> leaseIds,
         Func<DeliveryRecord, QueueSettings, DeliveryRecord?> next,
@@ -76,79 +181,6 @@ internal sealed class DeliveryOperations(
             ];
             return deliveries.Plan(lost, tail.Tree, transitions);
         }
-    }
-
-    /// <summary>Creates the participant through which a transaction on several resources can acknowledge any of these leases.</summary>
-    internal AckParticipant NewParticipant(QueueTailCache tailCache, IReadOnlyList<string> leaseIds) =>
-        new(tailCache, writer, deliveries, async deadline =>
-        {
-            DeliveryId[] wanted = Parse(leaseIds);
-            VersionedTail? tail = await FindAsync(tailCache, wanted, useCache: false, deadline);
-            if (tail is null)
-            {
-                return null;
-            }
-
-            IReadOnlyDictionary<DeliveryId, VersionedDelivery> held = await FindHeldAsync(tail.Tree, wanted, useCache: false, deadline);
-            return (tail.Tree, held);
-        });
-
-    /// <summary>
-    /// Restarts leases. A lease's duration never decreases. Otherwise a delayed extension could commit after a longer one, and the message
-    /// would be redelivered while its consumer counts on the longer time.
-    /// </summary>
-    /// <returns>The leases that have ended, in the order given.</returns>
-    internal Task<IReadOnlyList<string>> ExtendAsync(
-        QueueTailCache tailCache,
-        IReadOnlyList<string> leaseIds,
-        TimeSpan atLeast,
-        Deadline deadline,
-        CancellationToken cancellationToken = default
-    ) =>
-        ChangeAsync(
-            tailCache,
-            leaseIds,
-            (leased, _) => leased with { LeaseMs = Math.Max(leased.LeaseMs, (long)atLeast.TotalMilliseconds) },
-            isExtension: true,
-            deadline,
-            cancellationToken
-        );
-
-    /// <summary>
-    /// Replays a dequeue for a retry with the same idempotency key, returning the same messages with the same lease ids. The leases are
-    /// restarted first, and those that have ended are left out.
-    /// </summary>
-    internal async Task<IReadOnlyList<LeasedMessage>> ReplayAsync(
-        QueueTailCache tailCache,
-        IReadOnlyList<string> leaseIds,
-        TimeSpan lease,
-        Deadline deadline
-    )
-    {
-        IReadOnlyList<string> lost = await ExtendAsync(tailCache, leaseIds, lease, deadline);
-        DeliveryId[] held = [.. leaseIds.Except(lost).Select(DeliveryId.Parse).OfType<DeliveryId>()];
-        if (held.Length == 0 || tailCache.Tail is not { } tail)
-        {
-            return [];
-        }
-
-        var batch = new ReadBatch();
-        foreach (DeliveryId id in held)
-        {
-            batch.GetData(tail.Tree.Message(id.Message)).GetData(tail.Tree.Delivery(id.Message));
-        }
-
-        ReadBatchResult read = await store.ReadAsync((client, token) => client.ReadAsync(batch, token), deadline);
-        var messages = new List<LeasedMessage>();
-        for (int i = 0; i < held.Length; i++)
-        {
-            if (read.Data(2 * i) is { } message && VersionedDelivery.From(held[i].Message, read.Data((2 * i) + 1)) is { } delivery)
-            {
-                messages.Add(LeasedMessage.Of(held[i], MessageContent.Of(held[i].Message, message), delivery.Record.DeliveryCount, lease));
-            }
-        }
-
-        return messages;
     }
 
     private static DeliveryId[] Parse(IEnumerable<string> leaseIds) =>

@@ -1,5 +1,6 @@
 using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Holding;
+using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Locks;
 using LockService.Recipes.Preview.Groups;
 using LockService.Recipes.Testing;
@@ -52,6 +53,70 @@ public sealed class RenewerTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zoo
 
         Assert.All(renewals, renewal => Assert.Equal(grant.FencingToken, renewal!.FencingToken));
     }
+
+    /// <summary>The first write is applied before the copies are sent, so it must not be their result.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Copies_share_one_write_that_begins_after_them_even_if_callers_give_up(bool callersGiveUp) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            LockRecipe locks = cluster.Start(network: network).Locks;
+            LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("l", s_try, default));
+            string path = LeaseId.Parse("/lockservice", held.LeaseId)!.Path;
+            network.Latency = TimeSpan.FromMilliseconds(10);
+            using var giveUp = new CancellationTokenSource(callersGiveUp ? 0.8 * s_second : Timeout.InfiniteTimeSpan, cluster.Clock);
+            network.Stall(s_second, ProxyDirections.ToClient);
+            Task first = locks.RenewAsync("l", held.LeaseId, null, giveUp.Token);
+            await cluster.PassAsync(0.5 * s_second);
+            Assert.Equal(1, (await cluster.Observer.ExistsAsync(path))?.Version);
+
+            Task second = locks.RenewAsync("l", held.LeaseId, null, giveUp.Token);
+            Task<LeaseGrant?> third = locks.RenewAsync("l", held.LeaseId, null, default);
+            await cluster.PassAsync(0.1 * s_second);
+            Task last = locks.RenewAsync("l", held.LeaseId, null, giveUp.Token);
+            await cluster.PassAsync(0.4 * s_second);
+            TimeSpan resumed = cluster.Now;
+
+            // A write that had begun before the first one's reply would conflict, and need two more round trips.
+            Assert.NotNull(await third);
+            Assert.InRange(cluster.Now - resumed, network.Latency, 3 * network.Latency);
+            Assert.Equal(2, (await cluster.Observer.ExistsAsync(path))?.Version);
+            Assert.All([first, second, last], copy => Assert.Equal(callersGiveUp, copy.IsCanceled));
+        });
+
+    [Fact]
+    public Task Waiting_renewals_with_different_ttls_each_get_their_own_ttl() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            LockRecipe locks = cluster.Start().Locks;
+            LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("l", s_try, default));
+            TimeSpan[] ttls = [40 * s_second, 50 * s_second, 60 * s_second];
+
+            LeaseGrant?[] renewed = await Task.WhenAll(ttls.Select(ttl => locks.RenewAsync("l", held.LeaseId, ttl, default)));
+
+            Assert.Equal(ttls, renewed.Select(grant => grant!.Ttl));
+        });
+
+    [Fact]
+    public Task Waiting_batch_renewals_of_one_lease_do_not_delay_another_lease() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = cluster.Start();
+            LeaseGrant busy = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("busy", s_hourTry, default));
+            LeaseGrant other = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("other", s_hourTry, default));
+
+            // These are more than the slots of batch requests, and their different terms keep them from sharing a write.
+            Task[] queued =
+            [
+                .. Enumerable.Range(1, 1_200).Select(i => instance.BulkLeases.RenewAsync([busy.LeaseId], i * s_second, default)),
+            ];
+            await instance.BulkLeases.RenewAsync([other.LeaseId], null, default);
+
+            Assert.InRange(queued.Count(renewal => renewal.IsCompleted), 0, 20);
+            await Task.WhenAll(queued);
+        });
 
     [Fact]
     public Task Renewal_of_a_cached_lease_that_another_instance_released_fails_after_one_write_and_one_read() =>
