@@ -29,6 +29,8 @@ class Request:
     """Header names are in lower case."""
     body: bytes = b""
     instance: int = 0
+    connection: object = None
+    """Equal for the requests that arrived on the same connection."""
     at: float = field(default_factory=time.monotonic)
 
     @property

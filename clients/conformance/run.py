@@ -13,6 +13,7 @@ import tempfile
 import threading
 import time
 import uuid
+from collections import Counter
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -33,7 +34,7 @@ class Failure(Exception):
 
 
 class NotApplicable(Exception):
-    """The client has no method for a call that the scenario needs."""
+    """The client lacks a call or a feature that the scenario needs."""
 
 
 def wait_until(is_true: Callable[[], object], what: str) -> None:
@@ -141,8 +142,13 @@ def run_step(step: dict[str, Any], service: Service, driver: Driver, run: str) -
         wanted = step["until"]
 
         def is_reached() -> bool:
-            keys = [one.headers.get("idempotency-key") for one in service.requests if applies_to(wanted, one)]
-            return len(keys) >= int(wanted.get("count", 0)) and len(set(keys)) >= int(wanted.get("keys", 0))
+            requests = [one for one in service.requests if applies_to(wanted, one)]
+            actual = {
+                "count": len(requests),
+                "keys": len({one.headers.get("idempotency-key") for one in requests}),
+                "onOneConnection": max(Counter(one.connection for one in requests).values(), default=0),
+            }
+            return all(number >= wanted.get(name, 0) for name, number in actual.items())
 
         wait_until(is_reached, f"the requests {wanted}")
     elif "request" in step:
@@ -193,6 +199,7 @@ def compare(expected: dict[str, Any], service: Service, run: str) -> None:
         "count": len(requests),
         "keys": len({one.headers.get("idempotency-key") for one in requests}),
         "instances": len({one.instance for one in requests}),
+        "connections": len({one.connection for one in requests}),
     }
     if "atLeast" in expected:
         actual["atLeast"] = min(len(requests), expected["atLeast"])

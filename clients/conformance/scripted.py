@@ -248,7 +248,7 @@ class _Connection(http.server.BaseHTTPRequestHandler):
     def serve(self) -> None:
         service = self.server.service
         headers = {name.lower(): value for name, value in self.headers.items()}
-        request = Request(self.command, self.path.removeprefix(service.base_path), headers, b"", self.server.number)
+        request = Request(self.command, self.path.removeprefix(service.base_path), headers, b"", self.server.number, self)
         fault = service.take_fault(request)
         request.body = self._read_body()
         if not self.path.startswith((f"{service.base_path}/v1/", f"{service.base_path}/readyz")):
