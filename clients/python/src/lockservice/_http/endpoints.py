@@ -40,6 +40,12 @@ class Endpoint:
             raise ValueError("The proxy URL is malformed. Percent-encode its user name and password.")
         self.proxy = httpx.Proxy(proxy) if proxy else None
         self.failed_at = -math.inf
+        self.renewal_failed_at = -math.inf
+
+    def record_failure(self, at: float, *, is_renewal: bool) -> None:
+        self.failed_at = max(self.failed_at, at)
+        if is_renewal:
+            self.renewal_failed_at = max(self.renewal_failed_at, at)
 
 
 class Endpoints:
@@ -69,15 +75,15 @@ class Endpoints:
             yield endpoint
         except ServiceError as error:
             if is_instance_failure(error) and not is_out_of_files(error):
-                endpoint.failed_at = now()
+                endpoint.record_failure(now(), is_renewal=due_at is not None)
             raise
         finally:
             self._due.pop(attempt, None)
 
     def _select(self, path: str) -> Endpoint:
         for endpoint, due_at in self._due.copy().values():
-            if endpoint.failed_at < due_at <= now():
-                endpoint.failed_at = due_at
+            if due_at <= now():
+                endpoint.record_failure(due_at, is_renewal=True)
 
         resource = resource_of(path) if len(self.all) > 1 else None
         healthy = [endpoint for endpoint in self.all if now() - endpoint.failed_at >= _AVOIDED_FOR]

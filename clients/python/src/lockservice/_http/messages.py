@@ -38,7 +38,7 @@ class Request:
     route: str = ""
     """If set, the path that selects the instance instead of ``path``."""
     due_at: float | None = None
-    """The time from which a missing response counts against the instance, although the attempt continues."""
+    """For a background renewal, when a missing response counts against the instance, although the attempt continues."""
     is_harmless: bool = True
     """Whether a duplicate does no harm, so that retries may continue after the service has forgotten the key."""
     ends_leases: bool = False
@@ -48,6 +48,10 @@ class Request:
 
     def __repr__(self) -> str:
         return f"{self.method} {self.path.partition('?')[0]}"
+
+    @property
+    def is_background_renewal(self) -> bool:
+        return self.due_at is not None
 
     @property
     def is_part_of_wait(self) -> bool:

@@ -57,7 +57,7 @@ class Probes:
             with self._closed.applied():
                 while self._probe_fails(endpoint):
                     self._closed.raise_if_cancelled()
-                    endpoint.failed_at = now()
+                    endpoint.record_failure(now(), is_renewal=False)
                     self._closed.sleep(_PROBE_INTERVAL)
                 self._closed.sleep(_PROBE_INTERVAL)
         finally:
