@@ -96,8 +96,8 @@ public sealed record LockServiceOptions
     /// dispose it, and does not ask it for HTTP/2. Default: null.
     /// </summary>
     /// <remarks>
-    /// Only the client's own handler limits a TCP connect to 1.5 s for each address, and replaces its connections after a failure. If the service
-    /// offers HTTP/2, it also sends writes of up to 16 KiB over shared connections.
+    /// Only the client's own handler limits a TCP connect to 1.5 s for each address, replaces its connections after a failure, and keeps
+    /// separate connections for renewals. If the service offers HTTP/2, it also sends writes of up to 16 KiB over shared connections.
     /// </remarks>
     public HttpMessageHandler? Handler { get; set; }
 

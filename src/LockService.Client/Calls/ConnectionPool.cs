@@ -2,16 +2,26 @@ using System.Net;
 
 namespace LockService.Client.Calls;
 
-/// <summary>The client's connections, which are replaced after a failure. Thread-safe.</summary>
+/// <summary>The client's connections, which are replaced after a failure. Background renewals have their own. Thread-safe.</summary>
 /// <remarks>
+/// <para>
 /// Behind a TCP load balancer, any number of idle connections can lead to the failed instance, and a timeout ends only one stream of an
 /// HTTP/2 connection. Each retry on such a connection would cost another timeout.
+/// </para>
+/// <para>
+/// In a common pool, the waits that reconnect after a crash would take or close a renewal's connection, so that nearly every renewal
+/// would queue for a TLS handshake behind them.
+/// </para>
+/// <para>
+/// A handler cannot close its idle connections and keep the busy ones, so each renewal in flight has a handler to itself. Otherwise a
+/// renewal that is overdue because of its handshake would lose that connection, and the next renewal would be overdue for the same reason.
+/// </para>
 /// </remarks>
 /// <param name="createHandler">Creates the handler for a generation.</param>
 internal sealed class ConnectionPool(Func<long, HttpMessageHandler> createHandler) : HttpMessageHandler
 {
-    /// <summary>Increases after a failure. A request never uses a connection of an earlier generation.</summary>
-    internal static readonly HttpRequestOptionsKey<long> Generation = new("LockService.ConnectionGeneration");
+    /// <summary>The attempt's target, which chooses the pool and says whether a failure has made connections suspect.</summary>
+    internal static readonly HttpRequestOptionsKey<Target> Attempt = new("LockService.Attempt");
 
     /// <summary>
     /// Asks for HTTP/2, which is negotiated in the TLS handshake. An application's own handler ignores this option. Such a handler opens just
@@ -21,8 +31,10 @@ internal sealed class ConnectionPool(Func<long, HttpMessageHandler> createHandle
     internal static readonly HttpRequestOptionsKey<bool> MayShareConnection = new("LockService.MayShareConnection");
 
     private readonly Lock _gate = new();
-    private HttpMessageInvoker _current = new(createHandler(0));
-    private long _generation;
+    private readonly Stack<HttpMessageInvoker> _idleRenewals = new();
+    private HttpMessageInvoker _calls = new(createHandler(0));
+    private Generations _generations;
+    private bool _isDisposed;
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
@@ -31,22 +43,29 @@ internal sealed class ConnectionPool(Func<long, HttpMessageHandler> createHandle
             request.Version = HttpVersion.Version20;
         }
 
-        _ = request.Options.TryGetValue(Generation, out long generation);
+        _ = request.Options.TryGetValue(Attempt, out Target? target);
+        Generations generations = target?.Generations ?? default;
+        AdvanceTo(generations);
+        if (target is { IsRenewal: true })
+        {
+            return await SendRenewalAsync(request, generations.Renewals, cancellationToken).ConfigureAwait(false);
+        }
+
         while (true)
         {
-            HttpMessageInvoker connections = AtLeast(generation);
+            HttpMessageInvoker connections = Volatile.Read(ref _calls);
             try
             {
                 return await connections.SendAsync(request, cancellationToken).ConfigureAwait(false);
             }
-            catch (ObjectDisposedException) when (connections != Volatile.Read(ref _current))
+            catch (ObjectDisposedException) when (connections != Volatile.Read(ref _calls))
             {
                 // Another request replaced the handler before this one was sent.
             }
             catch (ObjectDisposedException)
             {
-                // Work that outlasts the client still renews and releases its lease, on connections that are not kept.
-                using var temporary = new HttpMessageInvoker(createHandler(generation));
+                // Work that outlasts the client still releases its lease, on connections that are not kept.
+                using var temporary = new HttpMessageInvoker(createHandler(generations.Calls));
                 return await temporary.SendAsync(request, cancellationToken).ConfigureAwait(false);
             }
         }
@@ -58,27 +77,81 @@ internal sealed class ConnectionPool(Func<long, HttpMessageHandler> createHandle
         {
             lock (_gate)
             {
-                _generation = long.MaxValue;
-                _current.Dispose();
+                _isDisposed = true;
+                _calls.Dispose();
+                CloseIdleRenewals();
             }
         }
 
         base.Dispose(disposing);
     }
 
-    private HttpMessageInvoker AtLeast(long generation)
+    private async Task<HttpResponseMessage> SendRenewalAsync(
+        HttpRequestMessage request,
+        long generation,
+        CancellationToken cancellationToken
+    )
+    {
+        HttpMessageInvoker? connection;
+        lock (_gate)
+        {
+            _ = _idleRenewals.TryPop(out connection);
+        }
+
+        connection ??= new HttpMessageInvoker(createHandler(generation));
+        try
+        {
+            HttpResponseMessage response = await connection.SendAsync(request, cancellationToken).ConfigureAwait(false);
+            lock (_gate)
+            {
+                // A connection from before a failure may lead to a slow instance. Keep it only if it works, and no faster one is idle.
+                bool isBest = response.StatusCode == HttpStatusCode.OK && _idleRenewals.Count == 0;
+                if (!_isDisposed && (generation >= _generations.Renewals || isBest))
+                {
+                    _idleRenewals.Push(connection);
+                    connection = null;
+                }
+            }
+
+            return response;
+        }
+        finally
+        {
+            connection?.Dispose();
+        }
+    }
+
+    /// <summary>Closes the connections that a failure has made suspect. A renewal's failure applies to both pools.</summary>
+    private void AdvanceTo(Generations generations)
     {
         lock (_gate)
         {
-            if (generation > _generation)
+            var next = new Generations(
+                Math.Max(_generations.Calls, generations.Calls),
+                Math.Max(_generations.Renewals, generations.Renewals)
+            );
+            if (_isDisposed || next == _generations)
             {
-                // Disposing a handler closes its idle connections, and the others when their requests have ended.
-                HttpMessageInvoker previous = Interlocked.Exchange(ref _current, new HttpMessageInvoker(createHandler(generation)));
-                previous.Dispose();
-                _generation = generation;
+                return;
             }
 
-            return _current;
+            if (next.Renewals > _generations.Renewals)
+            {
+                CloseIdleRenewals();
+            }
+
+            // Disposing a handler closes its idle connections, and the others when their requests have ended.
+            HttpMessageInvoker previous = Interlocked.Exchange(ref _calls, new HttpMessageInvoker(createHandler(next.Calls)));
+            previous.Dispose();
+            _generations = next;
+        }
+    }
+
+    private void CloseIdleRenewals()
+    {
+        while (_idleRenewals.TryPop(out HttpMessageInvoker? connection))
+        {
+            connection.Dispose();
         }
     }
 }

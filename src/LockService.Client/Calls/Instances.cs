@@ -18,12 +18,12 @@ internal sealed class Instances(IReadOnlyList<Uri> all, TimeProvider clock)
 
     /// <summary>The renewals in flight, and the timestamps from which they count as failures.</summary>
     private readonly Dictionary<Target, long> _dueAt = [];
-    private long _generation;
+    private Generations _generations;
 
     internal int Count => all.Count;
 
     /// <summary>Chooses the instance for an attempt. If all instances have failed, it is the one whose failure is oldest.</summary>
-    internal Target Select(string path)
+    internal Target Select(string path, bool isRenewal = false)
     {
         string? resource = all.Count == 1 ? null : Routing.ResourceOf(path);
         lock (_gate)
@@ -41,7 +41,7 @@ internal sealed class Instances(IReadOnlyList<Uri> all, TimeProvider clock)
                 ? all.FirstOrDefault(instance => !HasFailedWithin(instance, TimeSpan.MaxValue))
                 : all.Where(instance => !HasFailedWithin(instance, s_avoidedFor))
                     .MaxBy(instance => Routing.Score(Describe(instance).TrimEnd('/'), resource));
-            return new Target(healthy ?? _failures[0].Instance, _generation);
+            return new Target(healthy ?? _failures[0].Instance, _generations, isRenewal);
         }
     }
 
@@ -50,7 +50,7 @@ internal sealed class Instances(IReadOnlyList<Uri> all, TimeProvider clock)
     {
         lock (_gate)
         {
-            return [.. all.Select(instance => new Target(instance, _generation))];
+            return [.. all.Select(instance => new Target(instance, _generations))];
         }
     }
 
@@ -87,7 +87,16 @@ internal sealed class Instances(IReadOnlyList<Uri> all, TimeProvider clock)
             _failures.Add((failed.Instance, clock.GetTimestamp()));
 
             // Attempts that fail together replace the connections only once.
-            _generation = Math.Max(_generation, failed.Generation + 1);
+            if (!failed.IsRenewal)
+            {
+                _generations = _generations with { Calls = Math.Max(_generations.Calls, failed.Generations.Calls + 1) };
+            }
+            else if (failed.Generations.Renewals == _generations.Renewals)
+            {
+                // If the calls have already left the failed address, the renewals follow them. Another step could lead back to it.
+                long next = Math.Max(_generations.Calls, _generations.Renewals + 1);
+                _generations = new Generations(next, next);
+            }
         }
     }
 
@@ -96,10 +105,18 @@ internal sealed class Instances(IReadOnlyList<Uri> all, TimeProvider clock)
 }
 
 /// <summary>Where one attempt goes. Each attempt has its own object.</summary>
-internal sealed class Target(Uri instance, long generation)
+internal sealed class Target(Uri instance, Generations generations, bool isRenewal = false)
 {
     internal Uri Instance => instance;
 
-    /// <inheritdoc cref="ConnectionPool.Generation"/>
-    internal long Generation => generation;
+    internal Generations Generations => generations;
+
+    /// <summary>Whether the attempt is a background renewal, which uses connections of its own.</summary>
+    internal bool IsRenewal => isRenewal;
 }
+
+/// <summary>
+/// The generation of each pool in <see cref="ConnectionPool"/>. It increases after a failure, which replaces the pool's connections, and
+/// chooses the address that <see cref="TcpConnector"/> tries first.
+/// </summary>
+internal readonly record struct Generations(long Calls, long Renewals);

@@ -127,18 +127,18 @@ internal sealed partial class ServiceCaller : IDisposable
         }
     }
 
-    /// <summary>Sends one attempt that does not wait, on a connection of its own, so that it is never queued behind other requests.</summary>
+    /// <summary>Sends one attempt of a background renewal, on a connection that no other call uses or closes.</summary>
     /// <param name="call">The request.</param>
     /// <param name="dueAt">The timestamp from which a missing response counts against the instance, although the attempt continues.</param>
     /// <param name="cancellationToken">Cancels the attempt.</param>
     /// <exception cref="OperationCanceledException">The caller cancelled. The request may have been applied.</exception>
     internal async Task<CallResult> SendOnceAsync(Call call, long dueAt, CancellationToken cancellationToken)
     {
-        Target target = _instances.Select(call.Path);
+        Target target = _instances.Select(call.Path, isRenewal: true);
         _instances.SetDeadline(target, dueAt);
         try
         {
-            return (await SendAttemptAsync(call, target, mayShareConnection: false, MaxSilence, cancellationToken).ConfigureAwait(false))!;
+            return (await SendAttemptAsync(call, target, MaxSilence, cancellationToken).ConfigureAwait(false))!;
         }
         finally
         {
@@ -351,8 +351,7 @@ internal sealed partial class ServiceCaller : IDisposable
             try
             {
                 Target target = _instances.Select(call.Route ?? call.Path);
-                result = await SendAttemptAsync(call with { Wait = wait }, target, mayShareConnection: true, maxSilence, cancellationToken)
-                    .ConfigureAwait(false);
+                result = await SendAttemptAsync(call with { Wait = wait }, target, maxSilence, cancellationToken).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (reported is not null)
             {
@@ -431,17 +430,10 @@ internal sealed partial class ServiceCaller : IDisposable
 
     /// <param name="call">The request.</param>
     /// <param name="target">The instance, against which a failure counts.</param>
-    /// <param name="mayShareConnection">False for a request that must not queue, not even for a shared HTTP/2 connection.</param>
     /// <param name="maxSilence">How long the attempt may be inactive before its response begins.</param>
     /// <param name="cancellationToken">Cancels the attempt.</param>
     /// <returns>Null if the request is still waiting and must be resent now (<see cref="s_resendAfter"/>).</returns>
-    private async Task<CallResult?> SendAttemptAsync(
-        Call call,
-        Target target,
-        bool mayShareConnection,
-        TimeSpan maxSilence,
-        CancellationToken cancellationToken
-    )
+    private async Task<CallResult?> SendAttemptAsync(Call call, Target target, TimeSpan maxSilence, CancellationToken cancellationToken)
     {
         using var timeout = new InactivityTimeout(cancellationToken);
         timeout.Restart(maxSilence);
@@ -451,7 +443,7 @@ internal sealed partial class ServiceCaller : IDisposable
         try
         {
             using HttpRequestMessage request = call.ToRequest(target.Instance, OnSending);
-            request.Options.Set(ConnectionPool.MayShareConnection, mayShareConnection && call.Body is { Length: <= MaxSharedBodyBytes });
+            request.Options.Set(ConnectionPool.MayShareConnection, !target.IsRenewal && call.Body is { Length: <= MaxSharedBodyBytes });
             using HttpResponseMessage response = await OpenAsync(request, target, timeout).ConfigureAwait(false);
             hasStartedSending = true;
             if (call.Wait > TimeSpan.Zero && HeartbeatResponse.Matches(response))
@@ -541,7 +533,7 @@ internal sealed partial class ServiceCaller : IDisposable
     /// <summary>Sends a request, and waits until its response begins. If the caller cancels before that, the instance gets a probe.</summary>
     private async Task<HttpResponseMessage> OpenAsync(HttpRequestMessage request, Target target, InactivityTimeout timeout)
     {
-        request.Options.Set(ConnectionPool.Generation, target.Generation);
+        request.Options.Set(ConnectionPool.Attempt, target);
         try
         {
             return await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, timeout.Token).ConfigureAwait(false);

@@ -12,7 +12,7 @@ public sealed class InstanceProbesTests : IAsyncDisposable
     private readonly FakeService _service = new();
     private readonly FakeTimeClient _client;
     private readonly ConcurrentQueue<CancellationToken> _probes = new();
-    private long _generation;
+    private Target? _target;
 
     public InstanceProbesTests()
     {
@@ -28,7 +28,7 @@ public sealed class InstanceProbesTests : IAsyncDisposable
         {
             if (request.RequestUri!.Host != _service.Addresses.First().Host)
             {
-                request.Options.TryGetValue(ConnectionPool.Generation, out _generation);
+                request.Options.TryGetValue(ConnectionPool.Attempt, out _target);
                 return Task.FromResult(FakeService.Error(HttpStatusCode.NotFound, "not-found"));
             }
 
@@ -69,7 +69,7 @@ public sealed class InstanceProbesTests : IAsyncDisposable
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
         Assert.Null(await Eventually.CompletesAsync("the other instance responds", _client.Queues.GetAsync("a")));
-        Assert.Equal(1, _generation);
+        Assert.Equal(new Generations(Calls: 1, Renewals: 0), _target!.Generations);
     }
 
     [Fact]

@@ -18,7 +18,7 @@ public sealed class RoutingTests
         Uri[] before = Array.ConvertAll(paths, path => instances.Select(path).Instance);
         Assert.All(s_urls, url => Assert.InRange(before.Count(chosen => chosen == url), 70, 130));
 
-        instances.RecordFailure(new Target(s_urls[1], 0));
+        instances.RecordFailure(new Target(s_urls[1], default));
 
         Assert.All(paths.Zip(before), pair => Assert.Equal(pair.Second != s_urls[1], instances.Select(pair.First).Instance == pair.Second));
         clock.Advance(TimeSpan.FromMinutes(1));
@@ -33,7 +33,7 @@ public sealed class RoutingTests
         for (int attempt = 0; attempt < 6; attempt++)
         {
             tried.Add(instances.Select("/v1/counters/hits/increment").Instance);
-            instances.RecordFailure(new Target(tried[^1], 0));
+            instances.RecordFailure(new Target(tried[^1], default));
         }
 
         Assert.All(tried.Chunk(3), round => Assert.Equal(3, round.Distinct().Count()));
