@@ -26,8 +26,9 @@ public class QueueClient
     /// <remarks>
     /// A body's data is the public properties and fields of its runtime type. The call throws instead of sending less: for a subclass in a
     /// property or a list of a base type that lacks <c>[JsonDerivedType]</c>, for <c>NaN</c>, and for half of a surrogate pair. A
-    /// <c>BigInteger</c>, a <c>StringBuilder</c>, an exception, a stack, a collection with properties of its own, and a type without public
-    /// members need a <c>JsonConverter</c>.
+    /// <c>BigInteger</c>, a <c>StringBuilder</c>, an exception, a stack, Newtonsoft's <c>JToken</c>, an <c>XmlNode</c>, <c>DBNull</c>, a
+    /// collection with members of its own, a struct with only computed properties, and a type without public members need a
+    /// <c>JsonConverter</c>.
     /// </remarks>
     /// <typeparam name="T">The body's type. A <see cref="JsonText"/> is sent unchanged.</typeparam>
     /// <param name="queue">The queue's name.</param>

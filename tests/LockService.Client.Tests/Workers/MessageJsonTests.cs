@@ -46,6 +46,18 @@ public sealed partial class MessageJsonTests
         Assert.Null(Read<int?>("null"));
     }
 
+    [Fact]
+    public void Typed_body_without_reflection_fails_with_the_remedies()
+    {
+        // Where reflection is turned off, Prepare leaves the options without a resolver.
+        JsonSerializerOptions options = WholeValues.AddTo(new JsonSerializerOptions());
+        Action[] uses = [() => MessageJson.Serialize(new { Order = 1 }, options), () => MessageJson.Deserializer<Mail>(options)];
+
+        Assert.All(uses, use =>
+            Assert.Matches("SerializerOptions.*#:property PublishAot=false", Assert.Throws<NotSupportedException>(use).Message)
+        );
+    }
+
     private static T Read<T>(string json, JsonSerializerOptions? options = null) =>
         MessageJson.Deserializer<T>(MessageJson.Prepare(options))(new JsonText(Encoding.UTF8.GetBytes(json)));
 

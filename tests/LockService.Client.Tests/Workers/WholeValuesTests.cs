@@ -1,12 +1,18 @@
+using System.Collections;
+using System.Collections.Immutable;
 using System.Collections.Specialized;
 using System.Drawing;
 using System.Numerics;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using System.Xml;
 using LockService.Client.Workers;
 using LockService.Contracts;
+using Newtonsoft.Json.Linq;
 using Xunit;
+using JsonConvert = Newtonsoft.Json.JsonConvert;
 
 namespace LockService.Client.Tests.Workers;
 
@@ -30,22 +36,71 @@ public sealed partial class WholeValuesTests
         ["groups"] = Enumerable.Range(0, 3).GroupBy(number => number % 2).ToList(),
         ["name-value collection"] = new NameValueCollection { ["a"] = "b" },
         ["stack"] = new Stack<int>([1, 2]),
+        ["immutable stack"] = ImmutableStack.Create(1, 2),
+        ["immutable stack, declared as an interface"] = new IImmutableStack<int>[] { ImmutableStack.Create(1, 2) },
+        ["non-generic stack"] = new Stack(new ArrayList { 1, 2 }),
+        ["subclass of a stack"] = new History(),
+        ["group, declared as an object"] = Enumerable.Range(0, 3).GroupBy(number => number % 2).First(),
+        ["list with a field"] = new Chapter { Number = 5 },
+        ["XML element"] = new XmlDocument { InnerXml = "<to>ann</to>" }.DocumentElement!,
+        ["enum, declared as Enum"] = new { Day = (Enum)DayOfWeek.Monday },
+        ["number, declared as an interface"] = new IComparable[] { 5 },
+        ["no public member, declared as an interface"] = new IMarker[] { new Hidden { Cents = 1 } },
+        ["database null"] = new Dictionary<string, object> { ["column"] = DBNull.Value },
+        ["struct with only computed properties"] = new { Id = new OpaqueId(4711) },
         ["half of an emoji"] = "😀"[..1],
         ["half of an emoji in a key"] = new Dictionary<string, int> { ["😀"[..1]] = 1 },
     };
 
+    private static readonly Dictionary<string, (object Body, string Json)> s_newtonsoft = new()
+    {
+        ["object"] = (JObject.Parse("""{"to":"ann","order":42}"""), """{"to":"ann","order":42}"""),
+        ["array"] = (new JArray(1, "a"), """[1,"a"]"""),
+        ["value"] = (new JValue(1), "1"),
+        ["subclass"] = (new Document(), "{}"),
+        ["in a property"] = (new { data = (JToken)1 }, """{"data":1}"""),
+        ["in a list"] = (new List<object> { new JValue(1) }, "[1]"),
+        ["in a dictionary"] = (new Dictionary<string, object> { ["a"] = new JObject { ["b"] = 1 } }, """{"a":{"b":1}}"""),
+    };
+
     public static TheoryData<string> LossyValues => [.. s_lossy.Keys];
+
+    public static TheoryData<string> NewtonsoftValues => [.. s_newtonsoft.Keys];
 
     [Theory]
     [MemberData(nameof(LossyValues))]
     public void Value_that_JSON_would_not_preserve_is_rejected(string name) =>
         Assert.Throws<NotSupportedException>(() => Write(s_lossy[name]));
 
+    [Theory]
+    [MemberData(nameof(NewtonsoftValues))]
+    public void Newtonsoft_token_is_rejected_with_two_remedies_that_work(string name)
+    {
+        (object body, string json) = s_newtonsoft[name];
+
+        string error = Assert.Throws<NotSupportedException>(() => Write(body)).Message;
+
+        Assert.Contains("JsonNode.Parse(JsonConvert.SerializeObject(body)), or add a JsonConverter", error, StringComparison.Ordinal);
+        Assert.Equal(json, Write(JsonNode.Parse(JsonConvert.SerializeObject(body))).ToString());
+        Assert.Equal(json, Write(body, new JsonSerializerOptions { Converters = { new TokenConverter() } }).ToString());
+    }
+
     [Fact]
     public void Collection_in_a_variable_of_its_base_type_is_rejected_only_if_it_adds_data()
     {
         Assert.Throws<NotSupportedException>(() => Write<List<int>>(new Page { Total = 5 }));
         Assert.Equal("[2,1]", Write<IEnumerable<int>>(new Stack<int>([1, 2])).ToString());
+    }
+
+    [Fact]
+    public void Iterator_with_a_parameter_is_written_as_its_items()
+    {
+        Assert.Equal("[7]", Write(Only(7)).ToString());
+
+        static IEnumerable<int> Only(int item)
+        {
+            yield return item;
+        }
     }
 
     [Fact]
@@ -73,6 +128,7 @@ public sealed partial class WholeValuesTests
         AssertArrives(new Dictionary<string, byte[]> { ["Key"] = [0, 255] });
         AssertArrives(new { Order = 7, Failure = (Exception?)null });
         AssertArrives(new Shape());
+        AssertArrives(new Money(4711));
 
         static void AssertArrives<T>(T value) => Assert.Equal(value, Read<T>(Write(value)));
     }
@@ -150,7 +206,9 @@ public sealed partial class WholeValuesTests
 
     private sealed record Circle(int Radius) : Shape;
 
-    private sealed class Hidden
+    private interface IMarker;
+
+    private sealed class Hidden : IMarker
     {
         internal int Cents { get; init; }
     }
@@ -158,6 +216,32 @@ public sealed partial class WholeValuesTests
     private sealed class Page : List<int>
     {
         public int Total { get; init; }
+    }
+
+    private sealed class Chapter : List<int>
+    {
+        public int Number;
+    }
+
+    private sealed class History : Stack<int>;
+
+    private sealed class Document : JObject;
+
+    /// <summary>Like MongoDB's ObjectId, whose properties show only a part of its value.</summary>
+    private readonly struct OpaqueId(long bits)
+    {
+        public long Timestamp => bits >> 32;
+    }
+
+    private sealed class TokenConverter : JsonConverter<JToken>
+    {
+        public override bool CanConvert(Type typeToConvert) => typeToConvert.IsAssignableTo(typeof(JToken));
+
+        public override JToken Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            JToken.Parse(JsonElement.ParseValue(ref reader).GetRawText());
+
+        public override void Write(Utf8JsonWriter writer, JToken value, JsonSerializerOptions options) =>
+            writer.WriteRawValue(JsonConvert.SerializeObject(value));
     }
 
     private readonly struct Money(int cents)
