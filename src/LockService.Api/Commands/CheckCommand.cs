@@ -95,7 +95,7 @@ internal sealed class CheckCommand(CheckReport report, TimeProvider clock)
             {
                 report.Warn(
                     access.Anonymous
-                        ? $"Anyone who can reach {address} has full access. Set LockService__KeyFile and give clients API keys."
+                        ? $"Anyone who can reach {address} has full access. Replace LockService__Anonymous with LockService__KeyFile, and give clients API keys."
                         : $"API keys and lease ids are sent to {address} unencrypted. Use https, unless the network encrypts traffic."
                 );
             }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using LockService.Api.Hosting;
+using LockService.Api.Settings;
 using LockService.Store;
 using LockService.Store.Sessions;
 using LockService.ZooKeeper;
@@ -120,8 +121,8 @@ internal sealed class EnsembleCheck(CoordinationOptions options, CheckReport rep
         report.Check(
             !isOpen,
             $"The ACL of {options.Root} is {(isOpen ? "open" : "closed")} to the world.",
-            "Anyone who can reach ZooKeeper can delete locks. Restrict network access to ZooKeeper, or set "
-                + "LockService__ZooKeeperDigestUser before the first start."
+            "Anyone who can reach ZooKeeper can delete locks. Restrict network access to ZooKeeper, or give the service a user and password "
+                + "before the first start: see docs/operations/security.md#zookeeper."
         );
         return probe;
     }
@@ -177,11 +178,14 @@ internal sealed class EnsembleCheck(CoordinationOptions options, CheckReport rep
             CheckVersion(server, await AskAsync("srvr"));
             if (NumberIn(await AskAsync("conf"), "tickTime") is { } tick)
             {
+                string remedy =
+                    MinSessionTicks * tick <= StoreOptions.MaxSessionTimeoutMs
+                        ? $"Raise LockService__SessionTimeoutMs to {MinSessionTicks * tick}."
+                        : $"Lower the server's tickTime to {(long)options.SessionTimeout.TotalMilliseconds / MinSessionTicks} or less.";
                 report.Check(
                     session.TotalMilliseconds >= MinSessionTicks * tick,
                     $"{server} has a tick time of {tick} ms.",
-                    $"With a session timeout of fewer than {MinSessionTicks} ticks, the session may expire when a server fails. Raise "
-                        + $"LockService__SessionTimeoutMs to {MinSessionTicks * tick}."
+                    $"With a session timeout of fewer than {MinSessionTicks} ticks, the session may expire when a server fails. {remedy}"
                 );
             }
             else

@@ -10,6 +10,8 @@ namespace LockService.Api.Settings;
 /// <summary>Where the state is kept, and the timing of the recipes. <see cref="CoordinationOptions"/> explains the trade-offs.</summary>
 internal sealed partial class StoreOptions : IValidatableObject
 {
+    internal const int MaxSessionTimeoutMs = 60_000;
+
     /// <summary>Each name adds about 30 time series.</summary>
     private const int MaxMetricNames = 100;
 
@@ -41,7 +43,7 @@ internal sealed partial class StoreOptions : IValidatableObject
     public int EmbeddedMaxMegabytes { get; set; } = (int)(new EmbeddedStoreOptions().MaxBytes >> 20);
 
     /// <summary>The ZooKeeper session timeout to request. Default: 10 s.</summary>
-    [Range(1_000, 60_000)]
+    [Range(1_000, MaxSessionTimeoutMs)]
     public int SessionTimeoutMs { get; set; } = (int)s_defaults.SessionTimeout.TotalMilliseconds;
 
     /// <summary>How long a request may wait for ZooKeeper, including retries. Default: 2.5 s.</summary>

@@ -38,9 +38,9 @@ public sealed class CheckCommandTests : IDisposable
             await CheckAsync([], $"ZooKeeper={server.ConnectString}", "SessionTimeoutMs=30000", "ZooKeeperMegabytes=1024"),
             0,
             "warning .* session timeout of 40000 ms",
-            "warning .* tick time of 10000 ms",
+            "warning .* tick time of 10000 ms.* Raise LockService__SessionTimeoutMs to 50000",
             "warning .* has a heap of",
-            "warning .* open to the world",
+            "warning .* open to the world.* user and password .*security.md#zookeeper",
             "warning .* single server",
             ".* A write to ZooKeeper's disks takes"
         );
@@ -72,6 +72,17 @@ public sealed class CheckCommandTests : IDisposable
         );
 
         Assert.Equal(["closed", "zookeeper"], (await admin.GetChildrenAsync("/"))!.Names.Order());
+    }
+
+    [Fact]
+    public async Task Tick_that_is_too_long_for_every_allowed_session_timeout_is_to_be_lowered()
+    {
+        await using ZooKeeperServer server = await ZooKeeperServer.StartNewAsync(new ZooKeeperServerOptions { TickTimeMs = 12_001 });
+
+        ServiceCommand check = await CheckAsync([], $"ZooKeeper={server.ConnectString}", "SessionTimeoutMs=10000");
+
+        Says(check, 0, "warning .* tick time of 12001 ms.* Lower the server's tickTime to 2000 or less");
+        Assert.DoesNotContain("Raise LockService__SessionTimeoutMs", check.Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -179,7 +190,7 @@ public sealed class CheckCommandTests : IDisposable
             "error .* certificate .* cannot be used",
             "error .* cannot write to /sys/lockservice",
             "error .*AuditFile: .* cannot write to /sys/audit.log",
-            "warning .* has full access"
+            "warning .* has full access. Replace LockService__Anonymous with LockService__KeyFile"
         );
 
     [Theory]
