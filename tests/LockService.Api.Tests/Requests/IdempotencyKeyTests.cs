@@ -44,14 +44,19 @@ public sealed class IdempotencyKeyTests(ServiceFixture fixture)
         Assert.False((await PostAsync(other, "k")).Expect(200).Headers.ContainsKey("Idempotency-Replayed"));
     }
 
-    [Fact]
-    public async Task Escaping_of_the_path_and_quoting_of_the_key_do_not_matter()
+    [Theory]
+    [InlineData("/v1/counters/%61%2fNAME/%69ncrement", "k 1")]
+    [InlineData("/V1/Counters/a%2FNAME/increment/", "k 1")]
+    [InlineData("/v1/counters/a%2FNAME/increment", "\"k 1\"")]
+    public async Task Escaping_of_the_path_and_quoting_of_the_key_do_not_matter(string path, string key)
     {
-        await PostAsync(_counter, "k 1");
+        string name = Guid.NewGuid().ToString("n");
+        Response first = await PostAsync($"/v1/counters/a%2F{name}/increment", "k 1");
 
-        Response again = await PostAsync(_counter.Replace("/v1/counters/", "/V1/Counters/", StringComparison.Ordinal) + "/", "\"k 1\"");
+        Response again = await PostAsync(path.Replace("NAME", name, StringComparison.Ordinal), key);
 
-        Assert.Equal(1, again.Expect(200).Number("value"));
+        Assert.Equal(first.Expect(200).Body, again.Expect(200).Body);
+        Assert.Equal("true", again.Headers["Idempotency-Replayed"]);
     }
 
     [Fact]
