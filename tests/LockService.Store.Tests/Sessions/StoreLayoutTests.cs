@@ -1,9 +1,11 @@
 using System.Text;
 using LockService.Recipes;
 using LockService.Recipes.Counters;
+using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Sessions;
 using LockService.Testing;
+using Microsoft.Extensions.Logging.Testing;
 using Xunit;
 
 namespace LockService.Store.Tests.Sessions;
@@ -30,6 +32,37 @@ public sealed class StoreLayoutTests
 
             Assert.Equal("layout 5", await TextAsync(cluster));
             Assert.Null(await cluster.Start().Layout);
+        });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Only_the_instance_that_creates_the_store_logs_that(bool hasEmptyRoot) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            if (hasEmptyRoot)
+            {
+                await cluster.Observer.CreateAsync(Root);
+            }
+
+            var log = new FakeLogCollector();
+            await using CoordinationInstance one = Start();
+            await using CoordinationInstance rival = Start();
+            await Task.WhenAll(one.Layout, rival.Layout);
+            await using CoordinationInstance later = Start();
+            await later.Layout;
+
+            Assert.Single(log.GetSnapshot(), line =>
+                line.Message.StartsWith($"Created an empty store under {Root}.", StringComparison.Ordinal)
+            );
+
+            CoordinationInstance Start()
+            {
+                // With the same latency, both of the first instances read the root before either writes it.
+                VirtualNetwork network = cluster.NewNetwork();
+                network.Latency = TimeSpan.FromMilliseconds(10);
+                return new CoordinationInstance(cluster.Options(network), cluster.Clock, cluster.NewLogs(log.NewFactory()));
+            }
         });
 
     [Theory]
