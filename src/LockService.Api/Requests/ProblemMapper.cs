@@ -1,4 +1,5 @@
 using LockService.Api.Problems;
+using LockService.Api.Settings;
 using LockService.Contracts;
 using LockService.Recipes;
 using LockService.Store;
@@ -114,7 +115,20 @@ internal sealed partial class ProblemMapper(ILogger<ProblemMapper> log)
             return $"A slash in a name must be written %2F: {encoded}. {nearest}".TrimEnd();
         }
 
-        return nearest ?? $"See {prefix}/openapi.yaml for all routes.";
+        string pages = context.Request.Path.Value is "" or "/" ? DescribePublicPages(context) : "";
+        return nearest ?? $"{pages}See {prefix}/openapi.yaml for all routes.";
+    }
+
+    /// <summary>Names the pages that a browser can open without a credential.</summary>
+    private static string DescribePublicPages(HttpContext context)
+    {
+        PathString prefix = context.Request.PathBase;
+        AccessOptions access = context.RequestServices.GetOptions<AccessOptions>();
+        string swagger = IsPublic(PublicEndpointGroup.Document) ? $"Swagger UI is at {prefix}/swagger. " : "";
+        string console = IsPublic(PublicEndpointGroup.Console) ? $"The web console is at {prefix}/console. " : "";
+        return swagger + console;
+
+        bool IsPublic(PublicEndpointGroup area) => !access.IsOn || access.PublicAreas.Contains(area);
     }
 
     private static bool IsDiskFull(HttpContext context) =>

@@ -72,6 +72,16 @@ public sealed class PathBaseTests(PathBaseTests.PrefixedService fixture) : IClas
         (await Caller.GetAsync(problem.Text("type"))).Expect(200);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("/")]
+    public async Task Root_path_names_the_pages_under_the_prefix(string path) =>
+        Assert.Contains(
+            $"Swagger UI is at {Prefix}/swagger. The web console is at {Prefix}/console.",
+            (await Caller.GetAsync(Prefix + path)).Expect(404).Text("detail"),
+            StringComparison.Ordinal
+        );
+
     [Fact]
     public async Task Problem_for_a_request_that_Kestrel_rejects_includes_the_prefix() =>
         Assert.Contains(

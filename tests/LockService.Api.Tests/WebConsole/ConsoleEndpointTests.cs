@@ -29,7 +29,17 @@ public sealed class ConsoleEndpointTests(ServiceFixture fixture)
         Response browser = await fixture.Caller.GetAsync("/", ("Accept", "text/html,application/xhtml+xml;q=0.9,*/*;q=0.8"));
 
         Assert.Contains("console/app.js", browser.Expect(200).Body, StringComparison.Ordinal);
-        (await fixture.Caller.GetAsync("/", ("Accept", "*/*"))).ExpectProblem(404, "not-found");
+    }
+
+    [Fact]
+    public async Task Root_path_names_Swagger_UI_and_the_console_to_other_clients()
+    {
+        Response response = await fixture.Caller.GetAsync("/", ("Accept", "*/*"));
+
+        Assert.Equal(
+            "There is no route '/'. Swagger UI is at /swagger. The web console is at /console. See /openapi.yaml for all routes.",
+            response.ExpectProblem(404, "not-found").Text("detail")
+        );
     }
 
     [Fact]
