@@ -7,7 +7,8 @@ namespace LockService.Api.Connections;
 /// <list type="number">
 /// <item>When a fleet reconnects, the oldest handshakes of a long queue are about to time out. A renewal cannot be recognized before its
 /// handshake, but it is resent every twelfth of the TTL, so it is always among the newest.</item>
-/// <item>A handshake that has begun precedes the new ones. Otherwise newer ones would bury it, and its signature would be wasted.</item>
+/// <item>In a long queue, a handshake that has begun precedes the new ones. Otherwise they would bury it, and its signature would be
+/// wasted. A short queue buries nothing, so it serves all steps in the order of arrival.</item>
 /// <item>A flood is always among the newest too. So the busy addresses have a queue of their own, which gets only every other turn. Turns
 /// for each address would not do: a fleet has so many addresses that a round lasts longer than its leases.</item>
 /// <item>Clients that connect in a loop would starve the oldest handshakes, so those get some turns too.</item>
