@@ -14,6 +14,9 @@ internal sealed record RouteAccess(string? Kind, Verb? Verb, PublicEndpointGroup
     /// <summary>The kind for endpoints about the service as a whole. It has no names, so only a permission on <c>*</c> covers it.</summary>
     internal const string Service = "service";
 
+    /// <summary>For an endpoint without a <see cref="Kind"/>: the client needs the permission on some name of one of these kinds.</summary>
+    internal IReadOnlyList<string>? AnyKindOf { get; init; }
+
     /// <summary>Returns the required level. By default GET and HEAD need read, POST needs use, and all other methods need admin.</summary>
     internal Verb VerbOf(string method) =>
         Verb

@@ -27,7 +27,12 @@ internal static class LeaseEndpoints
             .WithPermission(kind: null);
         leases.MapPost("/renew", RenewAsync).WithName("renewLeases").AsRenewalOrRelease();
         leases.MapPost("/release", ReleaseAsync).WithName("releaseLeases").AsRenewalOrRelease();
-        leases.MapGet("/revoked", ListenToRevokedAsync).WithName("listenToRevokedLeases").WithProblems(ProblemKind.TooManyWaiters);
+        // A token does not reveal its resource, so a client that may read some resource of these kinds may see every token.
+        leases
+            .MapGet("/revoked", ListenToRevokedAsync)
+            .WithName("listenToRevokedLeases")
+            .WithMetadata(new RouteAccess(Kind: null, Verb: null, Area: null) { AnyKindOf = LeaseKind.RevocableFolders })
+            .WithProblems(ProblemKind.TooManyWaiters);
         leases.MapMethods($"/{{{LeaseIdInPath.Parameter}}}", Methods.GetAndHead, GetAsync).WithName("getLease").AllowStaleReads();
         leases
             .MapGet($"/{{{LeaseIdInPath.Parameter}}}/events", ListenAsync)
@@ -77,12 +82,9 @@ internal static class LeaseEndpoints
     private static async Task<EventStream> ListenToRevokedAsync(
         LastEventId last,
         BulkLeaseRecipe bulkLeases,
-        HttpContext context,
         CancellationToken cancellationToken
     )
     {
-        // A token does not reveal its resource, so any client that may read some leasable resource may open this stream.
-        RequestAuthorizer.RequireSomeReadable(context, LeaseKind.RevocableFolders);
         Subscription<RevokedLease> events = await bulkLeases.ListenToRevokedAsync(last.Value, cancellationToken);
         return EventStream.Of(events, LeaseTranslation.ToSent, hasLargeSnapshots: false);
     }

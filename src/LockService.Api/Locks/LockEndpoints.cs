@@ -63,10 +63,10 @@ internal static class LockEndpoints
 
     /// <summary>Get the wait-for graph and deadlocks</summary>
     /// <remarks>
-    /// Shows which owner is waiting for which, across all instances, for the locks that you may read. `deadlocks` lists the cycles, which
-    /// are possible deadlocks. A cycle is a deadlock only if each owner waits in the thread that holds its lock. Threads that share an `owner`
-    /// can form a cycle that resolves by itself, so give each thread or task its own `owner` if you rely on this field. An owner that waits
-    /// for its own lock is not reported.
+    /// Shows which owner is waiting for which, across all instances. `deadlocks` lists the cycles, which are possible deadlocks. A cycle is
+    /// a deadlock only if each owner waits in the thread that holds its lock. Threads that share an `owner` can form a cycle that resolves
+    /// by itself, so give each thread or task its own `owner` if you rely on this field. An owner that waits for its own lock is not
+    /// reported.
     /// </remarks>
     private static async Task<Ok<WaitsReply>> GetWaitsAsync(HttpContext context, LockRecipe locks, CancellationToken cancellationToken)
     {

@@ -6,13 +6,14 @@ using Swashbuckle.AspNetCore.SwaggerGen;
 
 namespace LockService.Api.OpenApi;
 
-/// <summary>Adds the parameters, request body, errors, examples and headers that Swashbuckle cannot infer from a route.</summary>
+/// <summary>Adds the permission, parameters, request body, errors, examples and headers that Swashbuckle cannot infer from a route.</summary>
 internal sealed class OperationDetailsFilter : IOperationFilter
 {
     private const string Json = "application/json";
 
     public void Apply(OpenApiOperation operation, OperationFilterContext context)
     {
+        operation.Description += $" {OperationPermission.Label}{OperationPermission.Describe(context.ApiDescription)}";
         operation.Responses ??= [];
         OperationParameters.AddParameters(operation, context);
         AddBody(operation, context);

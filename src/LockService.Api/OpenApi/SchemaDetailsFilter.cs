@@ -37,7 +37,7 @@ internal sealed class SchemaDetailsFilter : ISchemaFilter
                 if (isRequest)
                 {
                     MoveDefaultToDescription(property);
-                    ApplyAttributes(property, member);
+                    ApplyAttributes(property, name, member);
                 }
 
                 properties[name] = WithNull(property, isRequest ? !IsRequired(member) : IsAlwaysPresent(member));
@@ -62,7 +62,7 @@ internal sealed class SchemaDetailsFilter : ISchemaFilter
     }
 
     /// <summary>Adds the validation attributes that Swashbuckle does not translate itself.</summary>
-    private static void ApplyAttributes(IOpenApiSchema property, PropertyInfo member)
+    private static void ApplyAttributes(IOpenApiSchema property, string name, PropertyInfo member)
     {
         if (property is not OpenApiSchema schema)
         {
@@ -70,6 +70,11 @@ internal sealed class SchemaDetailsFilter : ISchemaFilter
         }
 
         member.GetCustomAttribute<StringFormatAttribute>()?.ApplyTo(schema.Items as OpenApiSchema ?? schema);
+        if (member.GetCustomAttribute<ResourceNameAttribute>() is { } resource)
+        {
+            schema.Description += $" {OperationPermission.Label}`{resource.Verb} {resource.Kind}/{{{name}}}`.";
+        }
+
         schema.MinItems = schema.MinItems == 0 ? null : schema.MinItems;
         if (member.GetCustomAttribute<RangeAttribute>() is { Maximum: double and >= long.MaxValue })
         {

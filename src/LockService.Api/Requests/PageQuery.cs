@@ -215,7 +215,13 @@ internal readonly record struct PageQuery : IEndpointParameterMetadataProvider
         return values.Count == 0 ? null : values[0];
     }
 
-    private static OpenApiSchema NewName() => new() { Type = JsonSchemaType.String, MaxLength = ResourceNames.MaxLength };
+    /// <summary>The schema of a prefix or a cursor, which unlike a name can be empty.</summary>
+    private static OpenApiSchema NewName()
+    {
+        OpenApiSchema schema = StringFormats.Name.ToSchema();
+        schema.MinLength = null;
+        return schema;
+    }
 
     private static bool ReadDelimiter(IQueryCollection query, RequestErrors errors)
     {

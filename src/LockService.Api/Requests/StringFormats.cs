@@ -6,6 +6,9 @@ namespace LockService.Api.Requests;
 /// <summary>Applies the string formats of request bodies to path and query parameters and to the OpenAPI document.</summary>
 internal static class StringFormats
 {
+    /// <summary>The keyword for a limit in bytes of UTF-8. JSON Schema has only <c>maxLength</c>, which counts code points.</summary>
+    internal const string MaxBytes = "x-max-bytes";
+
     internal static StringFormatAttribute Name { get; } = new NameAttribute();
 
     internal static StringFormatAttribute LeaseId { get; } = new LeaseIdAttribute();
@@ -23,5 +26,10 @@ internal static class StringFormats
     {
         schema.MinLength = format.MinLength > 0 ? format.MinLength : null;
         schema.MaxLength = format.MaxLength;
+        if (format is NameAttribute)
+        {
+            schema.Extensions ??= new Dictionary<string, IOpenApiExtension>();
+            schema.Extensions[MaxBytes] = new JsonNodeExtension(format.MaxLength);
+        }
     }
 }

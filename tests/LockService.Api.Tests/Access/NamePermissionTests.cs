@@ -37,6 +37,38 @@ public sealed class NamePermissionTests(KeyedService service) : IClassFixture<Ke
         (await owner.PostAsync($"/v1/locks/{name}/release", JsonSerializer.Serialize(new { leaseId = lease }))).Expect(204);
     }
 
+    [Theory]
+    [InlineData("PUT", "/v1/config/billing.a?leaseId=LEASE", "1")]
+    [InlineData("POST", "/v1/transactions", """{"then":[{"putConfig":{"key":"billing.a","value":1,"leaseId":"LEASE"}}]}""")]
+    [InlineData("POST", "/v1/transactions", """{"if":[{"lease":"LEASE"}],"then":[{"increment":{"counter":"billing.a"}}]}""")]
+    [InlineData("POST", "/v1/transactions", """{"then":[],"else":[{"release":{"leaseId":"LEASE"}}]}""")]
+    public async Task Write_that_refers_to_a_lease_needs_use_on_the_resource_of_the_lease(string method, string path, string body)
+    {
+        string name = $"payroll-{Guid.NewGuid():n}";
+        Caller owner = await service.AddAsync("owner", "use locks/payroll*");
+        string lease = (await owner.PostAsync($"/v1/locks/{name}/acquire")).Expect(200).Text("leaseId");
+        Caller caller = await service.AddAsync("billing", "admin */billing.*", "read locks/*");
+
+        Response rejected = await caller.SendAsync(
+            new HttpMethod(method),
+            path.Replace("LEASE", lease, StringComparison.Ordinal),
+            body.Replace("LEASE", lease, StringComparison.Ordinal)
+        );
+
+        Assert.Equal($"use locks/{name}", rejected.ExpectProblem(403, "forbidden").Text("missing"));
+    }
+
+    [Theory]
+    [InlineData("""{"if":[{"election":"a","term":1}],"then":[{"increment":{"counter":"a"}}]}""", "read elections/a")]
+    [InlineData("""{"then":[{"enqueue":{"queue":"a","body":1}}]}""", "use queues/a")]
+    [InlineData("""{"then":[],"else":[{"deleteConfig":{"key":"a"}}]}""", "admin config/a")]
+    public async Task Transaction_needs_the_permission_of_each_field_in_its_conditions_and_both_branches(string body, string missing)
+    {
+        Caller caller = await service.AddAsync("partial", "use counters/*", "read queues/*", "use config/*");
+
+        Assert.Equal(missing, (await caller.PostAsync("/v1/transactions", body)).ExpectProblem(403, "forbidden").Text("missing"));
+    }
+
     [Fact]
     public async Task Prefix_permission_covers_nested_names_however_the_slash_is_encoded()
     {

@@ -7,6 +7,7 @@ namespace LockService.Api.Tests.Access;
 
 /// <summary>
 /// Every route requires authentication and the right permission. The routes come from the OpenAPI document, so new ones are covered too.
+/// That document states each permission, so changing one makes the committed <c>openapi.yaml</c> stale and fails its test.
 /// </summary>
 public sealed class RoutePermissionTests(KeyedService service) : IClassFixture<KeyedService>
 {
@@ -35,6 +36,13 @@ public sealed class RoutePermissionTests(KeyedService service) : IClassFixture<K
             string missing = (await call.SendAsync(powerless)).ExpectProblem(403, "forbidden").Text("missing");
             string verb = missing.Split(' ')[0];
             string[] resource = missing.Split(' ')[1].Split('/');
+            // A route without a name in its path describes its resources in words. A transaction has a permission for each field.
+            if (call.Route is not "/v1/transactions")
+            {
+                string documented = call.Route.Contains("{name}", StringComparison.Ordinal) ? $"{verb} {resource[0]}/{{name}}" : verb;
+                Assert.Contains($" Permission: `{documented}", call.Description, StringComparison.Ordinal);
+            }
+
             string lower = verb == "read" ? $"admin {resource[0]}x/*" : $"{s_verbs[s_verbs.IndexOf(verb) - 1]} *";
             principals.AddRange([
                 ($"right{i}", [missing]),
@@ -74,31 +82,14 @@ public sealed class RoutePermissionTests(KeyedService service) : IClassFixture<K
         }
     }
 
-    [Theory]
-    [InlineData("POST", "/v1/locks/a/acquire", "use locks/a")]
-    [InlineData("POST", "/v1/locks/a/verify", "read locks/a")]
-    [InlineData("HEAD", "/v1/locks/a", "")]
-    [InlineData("DELETE", "/v1/locks/a", "admin locks/a")]
-    [InlineData("PUT", "/v1/counters/a", "use counters/a")]
-    [InlineData("DELETE", "/v1/counters/a", "admin counters/a")]
-    [InlineData("GET", "/v1/queues/a/messages", "read queues/a")]
-    [InlineData("PUT", "/v1/queues/a", "admin queues/a")]
-    [InlineData("POST", "/v1/elections/a/campaign", "use elections/a")]
-    [InlineData("GET", "/v1/elections", "read elections/*")]
-    [InlineData("POST", "/v1/semaphores/a/acquire", "use semaphores/a")]
-    [InlineData("PUT", "/v1/semaphores/a", "admin semaphores/a")]
-    [InlineData("POST", "/v1/rate-limits/a/take", "use rate-limits/a")]
-    [InlineData("PUT", "/v1/config/a", "use config/a")]
-    [InlineData("DELETE", "/v1/config/a", "admin config/a")]
-    [InlineData("GET", "/v1/status", "read service/*")]
-    [InlineData("GET", "/metrics", "read service/*")]
-    public async Task Forbidden_response_names_the_missing_permission(string method, string path, string missing)
+    [Fact]
+    public async Task HEAD_needs_the_same_permission_as_GET()
     {
         Caller powerless = await service.AddAsync("nothing");
+        Caller reader = await service.AddAsync("reader", "read locks/a");
 
-        Response response = (await powerless.SendAsync(new HttpMethod(method), path, null)).Expect(403);
-
-        Assert.Equal(missing, method == "HEAD" ? response.Body : response.Text("missing"));
+        Assert.Empty((await powerless.SendAsync(HttpMethod.Head, "/v1/locks/a", null)).Expect(403).Body);
+        (await reader.SendAsync(HttpMethod.Head, "/v1/locks/a", null)).Expect(200);
     }
 
     [Theory]
@@ -107,11 +98,11 @@ public sealed class RoutePermissionTests(KeyedService service) : IClassFixture<K
     public async Task Permission_on_some_names_does_not_allow_service_wide_endpoints(string path)
     {
         Caller team = await service.AddAsync("team", "admin */billing.*", "admin service/billing", "admin locks/*");
-        Caller monitor = await service.AddAsync("monitor", "admin service/*");
+        Caller monitor = await service.AddAsync("monitor", "read service/*");
 
         Response refused = await team.GetAsync(path);
 
-        Assert.EndsWith(" service/*", refused.ExpectProblem(403, "forbidden").Text("missing"), StringComparison.Ordinal);
+        Assert.Equal("read service/*", refused.ExpectProblem(403, "forbidden").Text("missing"));
         (await monitor.GetAsync(path)).Expect(200);
     }
 
@@ -135,6 +126,19 @@ public sealed class RoutePermissionTests(KeyedService service) : IClassFixture<K
         (await open.Caller.GetAsync("/readyz")).Expect(200);
         (await open.Caller.GetAsync("/openapi.yaml")).ExpectProblem(401, "unauthenticated");
         (await open.Caller.GetAsync("/v1/status")).ExpectProblem(401, "unauthenticated");
+    }
+
+    [Theory]
+    [InlineData("document,console", true)]
+    [InlineData("console", false)]
+    public async Task Root_path_names_only_the_pages_that_are_public(string areas, bool namesSwagger)
+    {
+        await using InProcessService open = await InProcessService.StartAsync($"KeyFile={service.KeyFile}", $"Public={areas}");
+
+        string detail = (await open.Caller.GetAsync("/")).ExpectProblem(404, "not-found").Text("detail");
+
+        Assert.Contains("/console", detail, StringComparison.Ordinal);
+        Assert.Equal(namesSwagger, detail.Contains("/swagger", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -165,13 +169,14 @@ public sealed class RoutePermissionTests(KeyedService service) : IClassFixture<K
                 path.Key.Replace("{leaseId}", lease, StringComparison.Ordinal).Replace("{name}", "example", StringComparison.Ordinal),
                 path.Key is "/v1/leases/renew" or "/v1/leases/release"
                     ? JsonSerializer.Serialize(new { leaseIds = new[] { lease } })
-                    : operation.Value!["requestBody"]?["content"]!["application/json"]!["example"]!.ToJsonString()
+                    : operation.Value!["requestBody"]?["content"]!["application/json"]!["example"]!.ToJsonString(),
+                (string)operation.Value!["description"]!
             ),
         ];
     }
 
     /// <summary>One request for a route.</summary>
-    private sealed record Call(HttpMethod Method, string Route, string Path, string? Body)
+    private sealed record Call(HttpMethod Method, string Route, string Path, string? Body, string Description)
     {
         /// <summary>Whether the response is filtered by the client's read permissions.</summary>
         internal bool IsList => Method == HttpMethod.Get && Route.Count('/') == 2 && !HasName && Route != "/v1/status";

@@ -2,6 +2,8 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using LockService.Api.OpenApi;
+using LockService.Api.Requests;
 
 namespace LockService.Api.Tests.OpenApi;
 
@@ -51,7 +53,10 @@ internal sealed partial class ReferencePages(JsonObject document)
                 "Every operation with its fields, defaults, ranges and errors. The service also serves this reference as an [OpenAPI document](../../../openapi.yaml) at `/openapi.yaml`, and in Swagger UI at `/swagger`.\n\n"
             )
             .Append(
-                "- Durations are integers in milliseconds. Timestamps are RFC 3339 in UTC.\n- In a request, `null` is treated as an omitted field, and unknown fields are rejected. Labels and keys, such as `owner`, must not contain control characters.\n"
+                "- Durations are integers in milliseconds. Timestamps are RFC 3339 in UTC.\n- Lengths in bytes are those of UTF-8.\n- In a request, `null` is treated as an omitted field, and unknown fields are rejected. Labels and keys, such as `owner`, must not contain control characters.\n"
+            )
+            .Append(
+                "- Each operation states the [permission](../../operations/security.md#permissions) that it needs if the service has authentication. `admin` includes `use`, which includes `read`.\n"
             )
             .Append($"- Any request can also fail with {string.Join(", ", s_general.Select(Link))}.\n");
         foreach (JsonObject tag in document["tags"]!.AsArray().Select(tag => tag!.AsObject()))
@@ -87,7 +92,8 @@ internal sealed partial class ReferencePages(JsonObject document)
 
     private void AddOperation(StringBuilder page, string route, JsonObject operation)
     {
-        page.Append($"\n## {operation["summary"]}\n`{route}`\n\n{operation["description"]}\n");
+        string[] parts = ((string)operation["description"]!).Split($" {OperationPermission.Label}");
+        page.Append($"\n## {operation["summary"]}\n`{route}`\n\n{parts[0]}\n\n{OperationPermission.Label}{parts[1]}\n");
         JsonObject[] parameters = [.. (operation["parameters"] as JsonArray ?? []).Select(parameter => Follow(parameter!))];
         if (parameters.Length > 0)
         {
@@ -264,9 +270,15 @@ internal sealed partial class ReferencePages(JsonObject document)
     }
 
     private static string Range(JsonObject schema) =>
-        Bounds(schema, "minimum", "maximum", "")
-        + Bounds(schema, "minLength", "maxLength", " characters")
-        + Bounds(schema, "minItems", "maxItems", " items");
+        Bounds(schema, "minimum", "maximum", "") + Length(schema) + Bounds(schema, "minItems", "maxItems", " items");
+
+    private static string Length(JsonObject schema) =>
+        (schema[StringFormats.MaxBytes], (int?)schema["minLength"], schema["maxLength"]) switch
+        {
+            (not null, _, _) => Bounds(schema, "minLength", StringFormats.MaxBytes, " bytes"),
+            (_, 1, null) => ", not empty",
+            _ => Bounds(schema, "minLength", "maxLength", " characters"),
+        };
 
     private static string Bounds(JsonObject schema, string least, string most, string unit) =>
         (schema[least], schema[most]) switch

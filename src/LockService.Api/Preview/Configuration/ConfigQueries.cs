@@ -97,7 +97,7 @@ internal readonly record struct LeaseInQuery(string? LeaseId) : IEndpointParamet
                 ParameterLocation.Query,
                 Parameter,
                 "Binds the key to a lease that you hold, so that the key is deleted when the lease ends. A lease can have up to 100 "
-                    + "keys.",
+                    + "keys. You also need the permission `use` on the lease's resource.",
                 StringFormats.LeaseId.ToSchema()
             )
         );
