@@ -47,6 +47,9 @@ final class Call {
     /** Whether the call renews or may end a lease, so that it must not queue behind other calls. */
     boolean isForHolder;
 
+    /** Whether the call is a background renewal, which has its own pool of {@link Connections}. */
+    boolean isRenewal;
+
     /** When the first attempt with the current idempotency key was sent. */
     long startedAt;
 
@@ -174,9 +177,10 @@ final class Call {
     Request toRequest(long roundWait) {
         Long waitMs = roundWait > 0 ? Clock.roundUp(Math.min(roundWait, MAX_WAIT), MILLISECONDS) : null;
         if (fields != null) {
-            return new Request(method, target, headers, fields.with("waitMs", waitMs).bytes()).with("Content-Type", "application/json");
+            byte[] body = fields.with("waitMs", waitMs).bytes();
+            return new Request(method, target, headers, body, isRenewal).with("Content-Type", "application/json");
         }
-        return new Request(method, waitMs == null ? target : withQuery(target, "waitMs", waitMs), headers, content);
+        return new Request(method, waitMs == null ? target : withQuery(target, "waitMs", waitMs), headers, content, isRenewal);
     }
 
     private static String withQuery(String target, String name, Object value) {
@@ -188,11 +192,11 @@ final class Call {
     }
 
     /** A serialized call. Retries must not change the target or the body, because the idempotency key is bound to them. */
-    record Request(String method, String target, Map<String, String> headers, byte[] body) {
+    record Request(String method, String target, Map<String, String> headers, byte[] body, boolean isRenewal) {
         Request with(String name, String value) {
             Map<String, String> copy = new LinkedHashMap<>(headers);
             copy.put(name, value);
-            return new Request(method, target, copy, body);
+            return new Request(method, target, copy, body, isRenewal);
         }
 
         Request waitingAtMost(long nanos) {

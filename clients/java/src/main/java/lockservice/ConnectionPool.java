@@ -12,17 +12,22 @@ final class ConnectionPool {
     /** The base URLs that have responded. The pool has no idle connection to any other URL. */
     final Set<String> respondedUrls = ConcurrentHashMap.newKeySet();
 
-    /** The number of exchanges in flight. {@link Connections} guards it. */
+    /** The number of exchanges in flight. {@link ReplaceablePool} guards it. */
     int exchanges;
 
-    /** Estimates the pool's sockets as its most exchanges at once. The minimum keeps the number of small draining pools low too. */
-    int sockets = Slots.COUNT;
+    /** The most exchanges that have been in flight at once. {@link ReplaceablePool} guards it. */
+    int peakExchanges;
 
     /** The selector thread joins the group of the thread that builds the {@code HttpClient}. */
     private final ThreadGroup selectorGroup = Thread.currentThread().getThreadGroup();
 
     ConnectionPool(HttpClient.Builder builder) {
         http = builder.build();
+    }
+
+    /** Estimates the pool's sockets. The minimum keeps the number of small draining pools low too. */
+    int sockets() {
+        return Math.max(Slots.COUNT, peakExchanges);
     }
 
     /** Call it only when no exchange is in flight. */

@@ -76,6 +76,10 @@ final class Credentials {
         }
     }
 
+    Connections connections() {
+        return http;
+    }
+
     synchronized void closeConnections() {
         http.close();
     }

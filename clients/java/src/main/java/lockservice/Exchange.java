@@ -120,6 +120,9 @@ final class Exchange implements AutoCloseable {
         Problem problem = Problem.of(baseUrl, response);
         if (problem.isInstanceFailure()) {
             failInstance();
+            if (request.isRenewal()) {
+                identity.http.dropIdle(baseUrl);
+            }
         }
         return problem;
     }
@@ -212,7 +215,7 @@ final class Exchange implements AutoCloseable {
             if (current.token != null) {
                 builder.header("Authorization", "Bearer " + current.token);
             }
-            route = current.http.routeTo(baseUrl);
+            route = current.http.routeTo(baseUrl, request.isRenewal());
             sender = Thread.currentThread();
             route.send(builder.build(), this::onHead);
             isComplete = failure == null;

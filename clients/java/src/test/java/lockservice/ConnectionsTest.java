@@ -56,6 +56,23 @@ class ConnectionsTest extends TestService {
     }
 
     @Test
+    void firstRenewalSkipsTheAddressAtWhichACallHasFailed() throws Exception {
+        Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.2 locks.test\n127.0.0.1 locks.test\n");
+        try (FakeService service = new FakeService(request -> ONE)) {
+            int port = URI.create(service.url()).getPort();
+            try (ServerSocket broken = new ServerSocket(port, 50, InetAddress.getByName("127.0.0.2"))) {
+                inThread(() -> {
+                    while (true) {
+                        broken.accept().close();
+                    }
+                });
+
+                runJava("-Djdk.net.hosts.file=" + hosts, FirstRenewal.class.getName(), "http://locks.test:" + port);
+            }
+        }
+    }
+
+    @Test
     void slowLookupDoesNotCountTowardsTheConnectTimeout() throws Exception {
         // Without a cache, the JVM reads this pipe for every lookup.
         Path hosts = directory.resolve("hosts");
@@ -129,6 +146,14 @@ class ConnectionsTest extends TestService {
                 }
             }
             System.exit(1);
+        }
+    }
+
+    static final class FirstRenewal {
+        public static void main(String[] arguments) throws InterruptedException {
+            LockServiceClient client = LockServiceClient.builder().urls(arguments[0]).owner("ann").build();
+            client.counter("a").increment();
+            RenewalPoolTest.renew(client);
         }
     }
 

@@ -132,9 +132,11 @@ class TransportTest extends TestService {
                         service.client().caFile(file("server.crt")).clientCertificate(file("old.crt"), file("old.key")).build()) {
             Files.copy(file("new.crt"), file("old.crt"), StandardCopyOption.REPLACE_EXISTING);
             assertThrows(UnauthorizedException.class, () -> caller.counter(name).increment());
+            assertThrows(UnauthorizedException.class, () -> RenewalPoolTest.renew(caller));
 
             Files.copy(file("new.key"), file("old.key"), StandardCopyOption.REPLACE_EXISTING);
             assertEquals(1, caller.counter(name).increment());
+            assertEquals(1, RenewalPoolTest.renew(caller));
         }
     }
 
