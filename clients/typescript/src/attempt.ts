@@ -22,12 +22,22 @@ export interface HttpResponse {
 
 export type CompleteResponse = Omit<HttpResponse, "body"> & { body: Uint8Array };
 
+/**
+ * Background renewals have a connection pool that no other call uses or closes. After a failure, the waits that reconnect would otherwise
+ * take or close a renewal's connection, and every renewal would queue for a TLS handshake behind them. `fetch` has only one pool.
+ */
+export type Pool = "calls" | "renewals";
+
 export interface Transport {
   /** Sends one request without following redirects, and tells `attempt` when it begins to send. */
   send(request: HttpRequest, attempt: Attempt): Promise<HttpResponse>;
-  /** Makes later requests to this URL use new connections. `fetch` cannot do that. */
-  dropConnections?(baseUrl: string): void;
+  /** Makes the pool's later requests to this URL use new connections. `fetch` cannot do that. */
+  dropConnections?(baseUrl: string, pool: Pool): void;
+  /** Closes the idle connections of both pools to this URL. Those with a request in flight can be used again. */
+  closeIdleConnections?(baseUrl: string): void;
 }
+
+type AttemptOptions = Partial<Pick<Attempt, "keepsProcessAlive" | "pool">>;
 
 /** One HTTP exchange: its inactivity timeout, and whether the request may have reached the service. Call `end` when it is finished. */
 export class Attempt {
@@ -38,14 +48,16 @@ export class Attempt {
 
   /** False if the process may exit during this attempt. */
   readonly keepsProcessAlive: boolean;
+  readonly pool: Pool;
   /** False as long as it is certain that no part of the request has been sent. */
   mayHaveBeenSent = false;
   /** False while the client is still getting its token. */
   hasCredential = false;
   timedOut = false;
 
-  constructor(responseTimeoutMs: number, signal: AbortSignal | undefined, { keepsProcessAlive = true } = {}) {
-    this.keepsProcessAlive = keepsProcessAlive;
+  constructor(responseTimeoutMs: number, signal: AbortSignal | undefined, options: AttemptOptions = {}) {
+    this.keepsProcessAlive = options.keepsProcessAlive ?? true;
+    this.pool = options.pool ?? "calls";
     this.#responseTimeoutMs = responseTimeoutMs;
     this.#unsubscribe = onAbort(signal, (reason) => this.#controller.abort(reason));
     this.#restartTimer(responseTimeoutMs);

@@ -127,6 +127,7 @@ export class Client implements AsyncDisposable {
 
     this.#requester.close();
     await this.#leases.close();
+    await this.#requester.closeConnections();
   }
 
   [Symbol.asyncDispose](): Promise<void> {

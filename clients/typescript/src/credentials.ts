@@ -1,6 +1,6 @@
 import { checkString } from "./arguments.js";
 import { now, onAbort } from "./clock.js";
-import { checkTlsFiles, environmentVariable, readTextFile } from "./environment.js";
+import { environmentVariable, readTextFile, withSecureContext } from "./environment.js";
 
 const MAX_FILE_AGE_MS = 1_000;
 
@@ -68,7 +68,7 @@ export class Credentials {
 
     if (files.some(Boolean)) {
       this.#tls = watchFiles(files, ([cert, key, ca]) =>
-        checkTlsFiles({ ...(cert !== undefined && { cert, key: key! }), ...(ca !== undefined && { ca }) }),
+        withSecureContext({ ...(cert !== undefined && { cert, key: key! }), ...(ca !== undefined && { ca }) }),
       );
     }
   }

@@ -6,7 +6,7 @@ import { devNull } from "node:os";
 import { HttpProxyAgent } from "http-proxy-agent";
 import { HttpsProxyAgent } from "https-proxy-agent";
 import { getProxyForUrl } from "proxy-from-env";
-import type { Attempt, HttpRequest, HttpResponse, Transport } from "./attempt.js";
+import type { Attempt, HttpRequest, HttpResponse, Pool, Transport } from "./attempt.js";
 import { onAbort } from "./clock.js";
 import { isOutOfFiles } from "./problems.js";
 
@@ -20,27 +20,38 @@ localAddresses.addSubnet("::", 127, "ipv6");
 
 /** A transport with its own connection pools. It honors `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY`, except for loopback addresses. */
 export function createNodeTransport(): Transport {
-  const agents = new Map<string, http.Agent>();
+  const pools: Record<Pool, Map<string, http.Agent>> = { calls: new Map(), renewals: new Map() };
   return {
     send(request, attempt) {
       const url = new URL(request.url);
+      const agents = pools[attempt.pool];
       const agent = agents.get(url.origin) ?? createAgent(url);
       agents.set(url.origin, agent);
       return send(url, agent, request, attempt);
     },
-    dropConnections(baseUrl) {
+    dropConnections(baseUrl, pool) {
       const { origin } = new URL(baseUrl);
+      const agents = pools[pool];
       const agent = agents.get(origin);
       if (agent) {
         agents.delete(origin);
         // Requests in flight continue, and their connections are closed when they end.
         agent.maxFreeSockets = 0;
-        for (const socket of Object.values(agent.freeSockets).flat()) {
-          socket?.destroy();
-        }
+        closeIdleSockets(agent);
+      }
+    },
+    closeIdleConnections(baseUrl) {
+      for (const agents of Object.values(pools)) {
+        closeIdleSockets(agents.get(new URL(baseUrl).origin));
       }
     },
   };
+}
+
+function closeIdleSockets(agent: http.Agent | undefined): void {
+  for (const socket of Object.values(agent?.freeSockets ?? {}).flat()) {
+    socket?.destroy();
+  }
 }
 
 /** An agent opens a connection for every concurrent request, so waiting calls never delay a renewal or a release. */

@@ -1,4 +1,5 @@
 import { checkOptions, checkString } from "./arguments.js";
+import type { Pool } from "./attempt.js";
 import type { Schemas } from "./errors.js";
 import { parseJson } from "./json.js";
 import { clientProblem, toError } from "./problems.js";
@@ -44,6 +45,8 @@ export interface Request {
   endsLeases?: boolean;
   /** Set for a renewal, an extension or another write that may end a lease. Like a release, it does not queue behind ordinary calls. */
   servesLeases?: boolean;
+  /** Default: `calls`. */
+  pool?: Pool;
   /** When the wait began, on the clock of `now()`. */
   calledAt?: number;
   /** Set for a try, which is retried at least until its call's wait ends, on the clock of `now()`. */

@@ -120,9 +120,16 @@ export class Requester {
 
   /** Makes a single attempt. Its instance counts as failed if there is no response at `resendAt`, but the attempt continues. */
   async sendRenewal(request: Request, resendAt: number): Promise<Response> {
+    const transport = await this.#loadTransport();
+    // Behind a TCP load balancer, each idle connection to a frozen instance would cost another resend. The late request's own connection
+    // stays in its pool, because an overloaded instance may be slow to accept the next one.
+    for (const lateUrl of this.#instances.takeLate()) {
+      transport.closeIdleConnections?.(lateUrl);
+    }
+
     const baseUrl = this.#instances.select(request.path);
     const done = this.#instances.expectResponse(baseUrl, resendAt);
-    const response = await this.#attempt(baseUrl, encode(request, 0), 0, MAX_SILENCE_MS, request).finally(done);
+    const response = await this.#attempt(baseUrl, encode(request, 0), 0, MAX_SILENCE_MS, { ...request, pool: "renewals" }).finally(done);
     if (response.problem) {
       throw toError(response.problem);
     }
@@ -172,6 +179,16 @@ export class Requester {
   close(): void {
     this.#closed.abort(new DOMException("The client is closed.", "AbortError"));
     this.#calls.failQueued(this.#closed.signal.reason);
+  }
+
+  /** Closes the idle connections, and the others when their requests end. A later request opens a new connection. */
+  async closeConnections(): Promise<void> {
+    // If the transport cannot be loaded, the calls have reported that.
+    const transport = await this.#transport?.catch(() => undefined);
+    for (const baseUrl of this.#settings.urls) {
+      transport?.dropConnections?.(baseUrl, "calls");
+      transport?.dropConnections?.(baseUrl, "renewals");
+    }
   }
 
   warn(message: string): void {
@@ -430,7 +447,10 @@ export class Requester {
     if (hasFailed) {
       this.#instances.fail(baseUrl);
       // Behind a TCP load balancer, pooled connections may lead to the same instance.
-      transport.dropConnections?.(baseUrl);
+      transport.dropConnections?.(baseUrl, "calls");
+      if (attempt.pool === "renewals") {
+        transport.dropConnections?.(baseUrl, "renewals");
+      }
     }
 
     return hasFailed;

@@ -3,6 +3,11 @@ import { now } from "./clock.js";
 /** How long the resources of a failed instance go to the other instances. */
 const AVOIDED_FOR_MS = 60_000;
 
+interface ExpectedResponse {
+  url: string;
+  dueAt: number;
+}
+
 /**
  * The base URLs of the service. A request for one resource goes to the instance that rendezvous hashing chooses. All clients use the same
  * function, which clients/README.md specifies, so that the writes to one resource meet at one instance and are batched instead of
@@ -11,7 +16,7 @@ const AVOIDED_FOR_MS = 60_000;
 export class Instances {
   readonly #urls: readonly string[];
   readonly #failedAt = new Map<string, number>();
-  readonly #expected = new Set<{ url: string; dueAt: number }>();
+  readonly #expected = new Set<ExpectedResponse>();
 
   constructor(urls: readonly string[]) {
     this.#urls = urls;
@@ -20,12 +25,7 @@ export class Instances {
   /** The instance for a request. If all instances have failed, it is the one whose failure is oldest. */
   select(path: string): string {
     const time = now();
-    for (const { url, dueAt } of this.#expected) {
-      if (dueAt <= time) {
-        this.fail(url, dueAt);
-      }
-    }
-
+    this.#failLate(time);
     const resource = resourceOf(path);
     const avoidedSince = resource === undefined ? -Infinity : time - AVOIDED_FOR_MS;
     const healthy = this.#urls.filter((url) => this.#lastFailure(url) <= avoidedSince);
@@ -48,6 +48,25 @@ export class Instances {
     const response = { url, dueAt };
     this.#expected.add(response);
     return () => this.#expected.delete(response);
+  }
+
+  /** Returns the instance of each expected response that is late. A response is reported only once. */
+  takeLate(): string[] {
+    const late = this.#failLate(now());
+    for (const response of late) {
+      this.#expected.delete(response);
+    }
+
+    return late.map(({ url }) => url);
+  }
+
+  #failLate(time: number): ExpectedResponse[] {
+    const late = [...this.#expected].filter(({ dueAt }) => dueAt <= time);
+    for (const { url, dueAt } of late) {
+      this.fail(url, dueAt);
+    }
+
+    return late;
   }
 
   #lastFailure(url: string): number {

@@ -1,6 +1,5 @@
 // clients/conformance covers the key file.
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
 import { tmpdir } from "node:os";
@@ -8,7 +7,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import type { TLSSocket } from "node:tls";
 import { Client, Unauthorized, Unavailable } from "lockservice";
-import { counted, listen, problem, script } from "./fakes.js";
+import { counted, issue, listen, problem, script } from "./fakes.js";
 
 export function testCredentials(): void {
   test("a rejected request is resent once with a fresh token and the same idempotency key", async () => {
@@ -49,10 +48,4 @@ export function testCredentials(): void {
     writeFileSync(clientCertFile, fresh);
     assert.equal(await client.counters.increment("n"), 1n);
   });
-}
-
-/** Returns a private key and a self-signed certificate as PEM. */
-function issue(name: string): string {
-  const command = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout - -addext subjectAltName=IP:127.0.0.1 -subj";
-  return execFileSync("openssl", [...command.split(" "), `/CN=${name}`], { encoding: "utf8", stdio: "pipe" });
 }

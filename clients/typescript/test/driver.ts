@@ -27,7 +27,7 @@ async function play(step: Step, signal?: AbortSignal): Promise<object | undefine
     case "open":
       isClosed = false;
       client = new Client(...named({ ...step, url: step.urls }, "url", "key", "keyFile", "owner", "retryTimeoutMs"));
-      return;
+      return { lacks: "Deno" in globalThis ? ["renewalPool"] : [] };
     case "close":
       isClosed = true;
       return void (await client.close());

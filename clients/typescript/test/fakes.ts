@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import type { AddressInfo, Server } from "node:net";
 import type { TestContext } from "node:test";
@@ -93,4 +94,10 @@ export async function listen(context: Pick<TestContext, "after">, server: Server
   context.after(() => server.close());
   await once(server.listen(0, "127.0.0.1"), "listening");
   return (server.address() as AddressInfo).port;
+}
+
+/** Returns a private key and a self-signed certificate as PEM. */
+export function issue(name: string): string {
+  const command = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout - -addext subjectAltName=IP:127.0.0.1 -subj";
+  return execFileSync("openssl", [...command.split(" "), `/CN=${name}`], { encoding: "utf8", stdio: "pipe" });
 }

@@ -13,6 +13,7 @@ import { testLocks } from "./locks.js";
 import { testPackage } from "./package.js";
 import { testPrimitives } from "./primitives.js";
 import { testQueues } from "./queues.js";
+import { testRenewalPool } from "./renewal-pool.js";
 import { testRetryLimit } from "./retry-limit.js";
 import { Service } from "./service.js";
 import { testSignals } from "./signals.js";
@@ -47,5 +48,6 @@ describe("the service", { concurrency: 16 }, () => {
 });
 describe("bursts and processes", () => testBursts(service));
 describe("with exclusive use of the service and the clock", () => testGlobalFaults(service));
+describe("the renewals' connection pool", testRenewalPool);
 describe("in fake time", testRetryLimit);
 describe("with fake timers", testTimers);
