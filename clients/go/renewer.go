@@ -17,7 +17,7 @@ type expiries = map[string]time.Duration
 //
 // Its goroutine runs only while it has leases.
 type renewer struct {
-	// renew sends one request. The parameter resendAt is when the renewer sends the next one, unless this one has succeeded.
+	// renew sends one request. The renewer sends the next one by resendAt, unless this one has succeeded.
 	renew     func(ids []string, resendAt time.Duration) (expiries, error)
 	batchSize int
 	// whileActive is optional, and runs for as long as there are leases.
@@ -25,24 +25,33 @@ type renewer struct {
 	changed     chan struct{}
 
 	mu        sync.Mutex
-	due       map[*Lease]time.Duration
+	due       map[*Lease]schedule
 	isRunning bool
 }
 
+// A schedule says when a lease is renewed next.
+type schedule struct {
+	at time.Duration
+	// isResend means that the last renewal has not succeeded.
+	isResend bool
+	// isUrgent asks for an extra renewal at once.
+	isUrgent bool
+}
+
 func newRenewer(batchSize int, renew func([]string, time.Duration) (expiries, error)) *renewer {
-	return &renewer{renew: renew, batchSize: batchSize, due: map[*Lease]time.Duration{}, changed: make(chan struct{}, 1)}
+	return &renewer{renew: renew, batchSize: batchSize, due: map[*Lease]schedule{}, changed: make(chan struct{}, 1)}
 }
 
 func (r *renewer) add(lease *Lease) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.due[lease] = now() + lease.Remaining() - lease.ttl*2/3
+	r.due[lease] = schedule{at: now() + lease.Remaining() - lease.ttl*2/3}
 	if !r.isRunning {
 		r.isRunning = true
 		go r.run()
 	}
 	// Each check visits all leases, so a check for each new lease would make a burst of acquisitions quadratic.
-	if r.due[lease] < now()+maxCheckInterval {
+	if r.due[lease].at < now()+maxCheckInterval {
 		r.wake()
 	}
 }
@@ -71,9 +80,10 @@ func (r *renewer) leases() []*Lease {
 func (r *renewer) renewNow(token int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for lease := range r.due {
+	for lease, due := range r.due {
 		if token == 0 || lease.FencingToken() == token {
-			r.due[lease] = 0
+			due.isUrgent = true
+			r.due[lease] = due
 		}
 	}
 	r.wake()
@@ -114,9 +124,9 @@ func (r *renewer) sendDue() time.Duration {
 			delete(r.due, lease)
 			continue
 		}
-		isAnyDue = isAnyDue || due <= current
+		isAnyDue = isAnyDue || due.isUrgent || due.at <= current
 		// Include the leases that are due soon, so that they share one request from now on.
-		if due-current <= lease.ttl/6 {
+		if due.isUrgent || due.at-current <= lease.ttl/6 {
 			dueSoon = append(dueSoon, lease)
 		}
 	}
@@ -128,15 +138,20 @@ func (r *renewer) sendDue() time.Duration {
 		for _, batch := range batches(dueSoon, r.batchSize) {
 			resendAt := Forever
 			for _, lease := range batch {
-				r.due[lease] = current + lease.ttl/12
-				resendAt = shorter(resendAt, r.due[lease])
+				next := current + lease.ttl/12
+				resendAt = shorter(resendAt, next)
+				// An extra renewal may hang on a frozen instance too, so it must not postpone the resend, which fails over.
+				if due := r.due[lease]; due.isUrgent && due.isResend && due.at > current {
+					next = due.at
+				}
+				r.due[lease] = schedule{at: next, isResend: true}
 			}
 			go r.send(batch, resendAt)
 		}
 	}
 	delay := maxCheckInterval
 	for lease, due := range r.due {
-		delay = shorter(delay, shorter(due-current, lease.timeUntilLoss()))
+		delay = shorter(delay, shorter(due.at-current, lease.timeUntilLoss()))
 	}
 	return longer(delay, 1)
 }
@@ -158,12 +173,13 @@ func (r *renewer) apply(leases []*Lease, sentAt time.Duration, renewed expiries)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, lease := range leases {
-		if _, isHeld := r.due[lease]; !isHeld {
+		due, isHeld := r.due[lease]
+		if !isHeld {
 			continue
 		}
 		if expiry, ok := renewed[lease.ID()]; ok {
 			lease.extend(expiry)
-			r.due[lease] = sentAt + (expiry-sentAt)/3
+			r.due[lease] = schedule{at: sentAt + (expiry-sentAt)/3, isUrgent: due.isUrgent}
 		} else {
 			lease.renewalRejected()
 		}

@@ -8,7 +8,7 @@ export interface Renewal {
   ttls: Map<string, number>;
 }
 
-/** Sends one request. `resendAt` is when the renewer sends the next one, unless this one has succeeded. */
+/** Sends one request. The renewer sends the next one by `resendAt`, unless this one has succeeded. */
 type Renew = (leaseIds: string[], resendAt: number) => Promise<Renewal>;
 
 /**
@@ -17,6 +17,8 @@ type Renew = (leaseIds: string[], resendAt: number) => Promise<Renewal>;
  */
 export class Renewer {
   readonly #dueTimes = new Map<Lease, number>();
+  /** The leases whose last renewal has not succeeded. Their due time is that of a resend. */
+  readonly #unconfirmed = new WeakSet<Lease>();
   readonly #batchSize: number;
   readonly #renew: Renew;
   #wakesAt = Infinity;
@@ -60,11 +62,7 @@ export class Renewer {
 
   /** Renews the matching leases at once, to find out whether they were revoked. */
   renewNow(matches: (lease: Lease) => boolean): void {
-    for (const lease of this.leases.filter(matches)) {
-      this.#dueTimes.set(lease, now());
-    }
-
-    this.#sendDue();
+    this.#sendDue(matches);
   }
 
   /** Records the result of a renewal request for these leases. */
@@ -80,37 +78,43 @@ export class Renewer {
       } else {
         lease.extend(sentAt + ttlMs);
         this.#dueTimes.set(lease, sentAt + ttlMs / 3);
+        this.#unconfirmed.delete(lease);
       }
     }
 
     this.#schedule();
   }
 
-  #sendDue(): void {
+  #sendDue(isUrgent: (lease: Lease) => boolean = () => false): void {
     for (const lease of this.leases.filter((lease) => !lease.needsRenewal)) {
       this.remove(lease);
     }
 
     const time = now();
     const entries = [...this.#dueTimes];
-    if (entries.some(([, dueAt]) => dueAt <= time)) {
+    if (entries.some(([lease, dueAt]) => isUrgent(lease) || dueAt <= time)) {
       // Include the leases that are due soon, so that they share one request from now on.
-      const due = entries.filter(([lease, dueAt]) => dueAt - time <= lease.ttlMs / 6).map(([lease]) => lease);
+      const due = entries.filter(([lease, dueAt]) => isUrgent(lease) || dueAt - time <= lease.ttlMs / 6).map(([lease]) => lease);
       for (const lease of due) {
-        this.#dueTimes.set(lease, time + lease.ttlMs / 12);
+        // An extra renewal may hang on a frozen instance too, so it must not postpone the resend, which fails over.
+        const keepsResend = isUrgent(lease) && this.#unconfirmed.has(lease) && this.#dueTimes.get(lease)! > time;
+        if (!keepsResend) {
+          this.#dueTimes.set(lease, time + lease.ttlMs / 12);
+          this.#unconfirmed.add(lease);
+        }
       }
 
       for (let start = 0; start < due.length; start += this.#batchSize) {
-        void this.#send(due.slice(start, start + this.#batchSize));
+        void this.#send(due.slice(start, start + this.#batchSize), time);
       }
     }
 
     this.#schedule();
   }
 
-  async #send(leases: Lease[]): Promise<void> {
+  async #send(leases: Lease[], time: number): Promise<void> {
     const leaseIds = leases.map((lease) => lease.leaseId);
-    const resendAt = Math.min(...leases.map((lease) => this.#dueTimes.get(lease)!));
+    const resendAt = time + Math.min(...leases.map((lease) => lease.ttlMs)) / 12;
     try {
       this.apply(leases, await this.#renew(leaseIds, resendAt));
     } catch {

@@ -9,7 +9,7 @@ namespace LockService.Client.Leasing;
 /// </summary>
 /// <param name="renew">
 /// Sends one request and returns each lease's new duration, counted from sending. Lost leases are null or missing. The second
-/// argument is the timestamp at which the resend is due.
+/// argument is the timestamp by which the request is resent.
 /// </param>
 /// <param name="maxBatchSize">The maximum number of leases per request.</param>
 /// <param name="clock">The clock.</param>
@@ -75,7 +75,7 @@ internal sealed partial class Renewals(
         {
             foreach (Entry entry in _held.Values.Where(entry => isSuspect(entry.Holder.Target)))
             {
-                entry.DueIn = TimeSpan.Zero;
+                entry.IsUrgent = true;
             }
         }
 
@@ -125,13 +125,20 @@ internal sealed partial class Renewals(
         {
             RemoveAll(entry => !entry.Lease.NeedsRenewal);
             abandoned = RemoveAll(entry => !entry.Holder.IsAlive);
-            if (_held.Values.Any(entry => TimeUntilDue(entry) <= TimeSpan.Zero))
+            if (_held.Values.Any(entry => entry.IsUrgent || TimeUntilDue(entry) <= TimeSpan.Zero))
             {
                 // Include leases that are almost due, so that their schedules converge on one request.
-                batch = [.. _held.Values.Where(entry => TimeUntilDue(entry) <= entry.Ttl / 6)];
+                batch = [.. _held.Values.Where(entry => entry.IsUrgent || TimeUntilDue(entry) <= entry.Ttl / 6)];
                 foreach (Entry entry in batch)
                 {
-                    (entry.DueIn, entry.SetAt) = (entry.ResendAfter, now);
+                    // An extra renewal may hang on a frozen instance too, so it must not postpone the resend, which fails over.
+                    bool keepsResend = entry.IsUrgent && entry.IsResend && TimeUntilDue(entry) > TimeSpan.Zero;
+                    if (!keepsResend)
+                    {
+                        (entry.DueIn, entry.SetAt, entry.IsResend) = (entry.ResendAfter, now, true);
+                    }
+
+                    entry.IsUrgent = false;
                 }
             }
 
@@ -164,7 +171,7 @@ internal sealed partial class Renewals(
                     if (result.GetValueOrDefault(entry.Lease.Id) is { } duration)
                     {
                         entry.Lease.Extend(sentAt, duration);
-                        (entry.DueIn, entry.SetAt) = (duration / 3, sentAt);
+                        (entry.DueIn, entry.SetAt, entry.IsResend) = (duration / 3, sentAt, false);
                     }
                     else
                     {
@@ -226,6 +233,12 @@ internal sealed partial class Renewals(
         internal TimeSpan DueIn { get; set; }
 
         internal long SetAt { get; set; }
+
+        /// <summary>Whether the next renewal is a resend, because the last one has not succeeded.</summary>
+        internal bool IsResend { get; set; }
+
+        /// <summary>Asks for an extra renewal at once.</summary>
+        internal bool IsUrgent { get; set; }
 
         internal TimeSpan ResendAfter => Ttl / 12;
     }

@@ -20,7 +20,7 @@ _log = logging.getLogger("lockservice")
 _DELAY_AFTER_ERROR = 0.1
 
 Renew = Callable[[Sequence[str], float], Mapping[str, float]]
-"""Sends one renewal request. The arguments are the lease ids and the time at which the resend is due.
+"""Sends one renewal request. The arguments are the lease ids and the time by which it is resent.
 
 The result maps the id of each renewed lease to the seconds that it lasts. Missing leases are lost.
 """
@@ -108,13 +108,18 @@ class Renewer:
         return bool(self._leases)
 
     def _renew_due(self) -> None:
-        if all(lease.renew_at > now() for lease in self._leases):
+        current = now()
+        if all(lease.renew_at > current for lease in self._leases):
             return
         # Include the leases that are due soon, so that they share one renewal request from now on.
-        due = [lease for lease in self._leases if lease.renew_at - now() <= lease.ttl / 6]
+        due = [lease for lease in self._leases if lease.renew_at - current <= lease.ttl / 6]
         for lease in due:
-            lease.renew_at = now() + lease.ttl / 12
-        resend_at = min(lease.renew_at for lease in due)
+            # An extra renewal may hang on a frozen instance too, so it must not postpone the resend, which fails over.
+            is_extra = lease.renew_at == 0
+            if not is_extra or lease.resend_at <= current:
+                lease.resend_at = current + lease.ttl / 12
+            lease.renew_at = lease.resend_at
+        resend_at = current + min(lease.ttl for lease in due) / 12
         for start in range(0, len(due), self._max_batch):
             start_thread("renewal", self._send, due[start : start + self._max_batch], resend_at)
 

@@ -89,6 +89,8 @@ class LeaseState:
         self.fencing_token = fencing_token
         self.ttl = ttl
         self.renew_at = expires_at - ttl * 2 / 3
+        self.resend_at = 0.0
+        """When the last renewal is resent, or 0 if it has succeeded."""
         self.is_in_use = False
         """Whether renewals have begun. A grant that the client discards before that is no loss to the application."""
         self.is_released = False
@@ -173,6 +175,7 @@ class LeaseState:
         if self.needs_renewal:
             self._expires_at = max(self._expires_at, sent_at + duration)
             self.renew_at = self._expires_at - duration * 2 / 3
+            self.resend_at = 0
 
     def renewal_rejected(self) -> None:
         """Records that a renewal or another request found the lease gone.

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.function.Predicate;
 import org.jetbrains.annotations.Nullable;
@@ -27,7 +28,7 @@ final class Renewer {
     private static final long DELAY_AFTER_ERROR_MS = 100;
 
     interface Sender {
-        /** Sends one request, and records its result in the leases. Unless it has succeeded, the next one is sent at {@code resendAt}. */
+        /** Sends one request, and records its result in the leases. Unless it has succeeded, the next one is sent by {@code resendAt}. */
         void renew(List<LeaseState> leases, long resendAt) throws InterruptedException;
     }
 
@@ -35,6 +36,8 @@ final class Renewer {
         final boolean isAutomatic;
         long notBefore;
         boolean isUrgent;
+        /** Whether the last renewal has no result yet, or has failed. It is then resent at {@code notBefore}. */
+        boolean needsResend;
 
         Entry(boolean isAutomatic) {
             this.isAutomatic = isAutomatic;
@@ -44,7 +47,10 @@ final class Renewer {
             if (!isAutomatic) {
                 return Long.MAX_VALUE;
             }
-            return isUrgent ? notBefore : Math.max(notBefore, lease.renewalDueAt());
+            if (isUrgent) {
+                return 0;
+            }
+            return needsResend ? notBefore : Math.max(notBefore, lease.renewalDueAt());
         }
     }
 
@@ -82,7 +88,6 @@ final class Renewer {
     synchronized void renewNow(Predicate<LeaseState> matches) {
         entries.forEach((lease, entry) -> {
             if (matches.test(lease)) {
-                entry.notBefore = 0;
                 entry.isUrgent = true;
             }
         });
@@ -142,13 +147,18 @@ final class Renewer {
         entries.forEach((lease, entry) -> {
             // Include the leases that are due soon, so that they share one request from now on.
             if (entry.dueAt(lease) <= now + lease.ttl() / 6) {
-                entry.notBefore = now + lease.ttl() / 12;
+                // An extra renewal may hang on a frozen instance too, so it must not postpone the resend, which fails over.
+                boolean keepsResend = entry.isUrgent && entry.needsResend && entry.notBefore > now;
+                if (!keepsResend) {
+                    entry.notBefore = now + lease.ttl() / 12;
+                }
                 entry.isUrgent = false;
+                entry.needsResend = true;
                 due.add(lease);
             }
         });
         for (List<LeaseState> batch : batches(due, batchSize)) {
-            long resendAt = batch.stream().mapToLong(lease -> entries.get(lease).notBefore).min().orElseThrow();
+            long resendAt = now + batch.stream().mapToLong(LeaseState::ttl).min().orElseThrow() / 12;
             Threads.POOL.execute(() -> send(batch, resendAt));
         }
     }
@@ -156,6 +166,9 @@ final class Renewer {
     private void send(List<LeaseState> batch, long resendAt) {
         try {
             sender.renew(batch, resendAt);
+            synchronized (this) {
+                batch.stream().map(entries::get).filter(Objects::nonNull).forEach(entry -> entry.needsResend = false);
+            }
         } catch (Throwable e) {
             // The next attempt is already scheduled. If none succeeds, the holder is notified of the loss.
             batch.forEach(lease -> lease.renewalFailed(e));
