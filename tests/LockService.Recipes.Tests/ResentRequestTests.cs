@@ -1,9 +1,11 @@
 using System.Diagnostics.Metrics;
 using LockService.Recipes.Counters;
 using LockService.Recipes.Elections;
+using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Preview.Groups;
 using LockService.Recipes.Preview.Once;
 using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Semaphores;
 using LockService.Recipes.Testing;
 using LockService.Simulation;
@@ -18,6 +20,7 @@ namespace LockService.Recipes.Tests;
 /// <summary>Tests what it costs when 200 clients each send four copies of a request while ZooKeeper is paused.</summary>
 public sealed class ResentRequestTests
 {
+    private const string Root = "/lockservice";
     private const int Clients = 200;
     private const int Copies = 4;
 
@@ -75,6 +78,56 @@ public sealed class ResentRequestTests
         Scenario.RunAsync(async cluster =>
             Assert.InRange((await MeasureAsync(cluster, kind, instanceCount: 2)).RoundTrips, 1, Clients / 5)
         );
+
+    /// <summary>The first write is applied before the copies are sent, so it must not be their result.</summary>
+    [Theory]
+    [InlineData("renew lock", false)]
+    [InlineData("renew lock", true)]
+    [InlineData("renew in bulk", true)]
+    [InlineData("extend", true)]
+    public Task Copies_share_one_write_that_begins_after_them_even_if_other_callers_give_up(string kind, bool othersGiveUp) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            network.Latency = TimeSpan.FromMilliseconds(100);
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
+            await cluster.PassAsync(TimeSpan.FromSeconds(3));
+            string lease = await GrantAsync(instance, kind, "l");
+            string path =
+                DeliveryId.Parse(lease) is { } id && kind == "extend"
+                    ? new QueueTree(Root, "q", id.Incarnation).Delivery(id.Message)
+                    : LeaseId.Parse(Root, lease)!.Path;
+            using var giveUp = new CancellationTokenSource();
+
+            Task first = RenewAsync(giveUp.Token);
+            await cluster.PassAsync(1.2 * network.Latency);
+            Task[] others = [first, RenewAsync(giveUp.Token)];
+            Task copy = RenewAsync(default);
+
+            // A batch renewal takes a round trip longer, because it first reads its lease.
+            await cluster.PassAsync((kind == "renew in bulk" ? 2.4 : 0.4) * network.Latency);
+            Assert.Equal(1, (await cluster.Observer.ExistsAsync(path))?.Version);
+            TimeSpan gaveUpAt = cluster.Now;
+            if (othersGiveUp)
+            {
+                await giveUp.CancelAsync();
+            }
+
+            await copy;
+
+            // A write that began before the first one's reply would conflict, and need more round trips.
+            Assert.InRange((cluster.Now - gaveUpAt) / network.Latency, 2, 3);
+            Assert.Equal(2, (await cluster.Observer.ExistsAsync(path))?.Version);
+            Assert.All(others, other => Assert.Equal(othersGiveUp, other.IsCanceled));
+
+            Task RenewAsync(CancellationToken token) =>
+                kind switch
+                {
+                    "extend" => instance.Queues.ExtendAsync("q", [lease], null, token),
+                    "renew in bulk" => instance.BulkLeases.RenewAsync([lease], null, token),
+                    _ => instance.Locks.RenewAsync("l", lease, null, token),
+                };
+        });
 
     /// <summary>Sends each copy to the next instance. All copies must succeed.</summary>
     private static async Task<Cost> MeasureAsync(VirtualCluster cluster, string kind, int instanceCount)

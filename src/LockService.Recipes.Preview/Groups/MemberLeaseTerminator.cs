@@ -30,13 +30,13 @@ internal sealed class MemberLeaseTerminator(
     TimeProvider clock
 ) : ILeaseTerminator
 {
-    private readonly HolderRequestQueue<bool> _queue = new(clock);
+    private readonly HolderRequestQueue<bool> _queue = new(options, clock);
 
     public Task<bool> EndAsync(LeaseId leaseId, HolderRemoval removal, Deadline deadline, IdempotencyRecord? record = null) =>
         _queue.RunAsync(
             [leaseId.Path],
             terms: null,
-            () => DeleteAsync(leaseId, removal, deadline, record),
+            until => DeleteAsync(leaseId, removal, until, record),
             deadline,
             CancellationToken.None
         );

@@ -13,14 +13,16 @@ namespace LockService.Recipes.Leases.Holding;
 /// Waiting copies share one execution. For safety, a copy never shares an execution that has begun: that write may have been applied
 /// before the copy was sent, and the client counts its TTL from when it sent the copy.
 /// </para>
+/// <para>
+/// Each lease has a list of entries, and an entry begins when it is first in the lists of all its leases. An entry joins all its lists at
+/// once, so two entries never wait for each other. A waiting entry is removed with its last caller, so open requests bound the memory.
+/// </para>
 /// </remarks>
 /// <typeparam name="TResult">The result of a request.</typeparam>
-internal sealed class HolderRequestQueue<TResult>(TimeProvider clock)
+internal sealed class HolderRequestQueue<TResult>(CoordinationOptions options, TimeProvider clock)
 {
     private readonly Lock _gate = new();
-
-    /// <summary>The last entry of each lease that has an unfinished request.</summary>
-    private readonly Dictionary<string, Entry> _last = [];
+    private readonly Dictionary<string, LinkedList<Entry>> _byLease = [];
 
     /// <summary>Executes a request when all earlier requests for any of its leases have finished.</summary>
     /// <param name="leases">Identifies the leases, without duplicates.</param>
@@ -28,123 +30,158 @@ internal sealed class HolderRequestQueue<TResult>(TimeProvider clock)
     /// What the request asks for. Requests with the same leases and equal terms are copies. Null if the request must not be shared.
     /// </param>
     /// <param name="execute">
-    /// Executes the request, and ends by <paramref name="deadline"/>. If copies may share it, the caller must not be able to cancel it.
+    /// Executes the request by the given deadline. If copies may share the execution, the caller must not be able to cancel it.
     /// </param>
-    /// <param name="deadline">Bounds the wait and the execution together.</param>
+    /// <param name="deadline">Bounds this call. An execution that has waited can outlast it.</param>
     /// <param name="cancellationToken">Stops waiting for the result.</param>
-    /// <exception cref="OutcomeUnknownException">The deadline has passed, and the request may still be executed for a copy.</exception>
+    /// <exception cref="StoreUnavailableException">The deadline passed before the execution began.</exception>
+    /// <exception cref="OutcomeUnknownException">The deadline passed during the execution.</exception>
     internal async Task<TResult> RunAsync(
         string[] leases,
         object? terms,
-        Func<Task<TResult>> execute,
+        Func<Deadline, Task<TResult>> execute,
         Deadline deadline,
         CancellationToken cancellationToken
     )
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var own = new Entry(leases, terms, execute, deadline);
-        Entry entry = AddOrShare(own, out Entry[] previous);
-        Task<TResult> result = entry.Result.Task;
-        if (entry == own)
+        (Entry entry, bool mustWait) = Join(new Entry(leases, terms, execute));
+        if (!mustWait)
         {
-            result = ExecuteAndRemoveAsync(entry, previous).MayBeAbandoned();
+            return await ExecuteAsync(entry, deadline).MayBeAbandoned().WaitAsync(cancellationToken);
         }
 
-        if (previous.Length > 0)
+        Task untilDeadline = entry.Result.WaitAsync(deadline.Remaining(clock), clock, cancellationToken);
+        await untilDeadline.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (entry.Result.IsCompleted)
         {
-            Task untilDeadline = result.WaitAsync(deadline.Remaining(clock), clock, cancellationToken);
-            await untilDeadline.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            cancellationToken.ThrowIfCancellationRequested();
-            if (!result.IsCompleted && MayOutlast(entry, deadline))
-            {
-                throw new OutcomeUnknownException("The store did not respond in time.");
-            }
+            return await entry.Result;
         }
 
-        return await result.WaitAsync(cancellationToken);
+        bool isWithdrawn = TryWithdraw(entry);
+        cancellationToken.ThrowIfCancellationRequested();
+        const string Message = "The store did not respond in time.";
+        throw isWithdrawn ? new StoreUnavailableException(Message) : new OutcomeUnknownException(Message);
     }
 
-    /// <summary>Returns the waiting entry of a copy, or else appends the given entry behind <paramref name="previous"/>.</summary>
-    private Entry AddOrShare(Entry entry, out Entry[] previous)
+    /// <summary>Returns the waiting entry of a copy, or else appends the given entry.</summary>
+    private (Entry Entry, bool MustWait) Join(Entry entry)
     {
         lock (_gate)
         {
-            previous = [.. entry.Leases.Select(_last.GetValueOrDefault).OfType<Entry>().Distinct()];
+            Entry[] previous = [.. entry.Leases.Select(lease => _byLease.GetValueOrDefault(lease)?.Last!.Value).OfType<Entry>().Distinct()];
             if (previous is [{ IsWaiting: true } waiting] && waiting.IsCopyOf(entry))
             {
-                if (entry.Deadline.Timestamp > waiting.Deadline.Timestamp)
-                {
-                    (waiting.Execute, waiting.Deadline) = (entry.Execute, entry.Deadline);
-                }
-
-                return waiting;
+                waiting.Callers++;
+                return (waiting, MustWait: true);
             }
 
-            entry.IsWaiting = previous.Length > 0;
             foreach (string lease in entry.Leases)
             {
-                _last[lease] = entry;
+                _byLease.TryAdd(lease, []);
+                entry.Nodes.Add(_byLease[lease].AddLast(entry));
             }
 
-            return entry;
-        }
-    }
-
-    /// <summary>False if the execution ends by this deadline, and so can still report whether its write was sent.</summary>
-    private bool MayOutlast(Entry entry, Deadline deadline)
-    {
-        lock (_gate)
-        {
-            return entry.IsWaiting || entry.Deadline != deadline;
-        }
-    }
-
-    private async Task<TResult> ExecuteAndRemoveAsync(Entry entry, Entry[] previous)
-    {
-        Task<TResult> execution = ExecuteAsync(entry, previous);
-        await ((Task)execution).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        lock (_gate)
-        {
-            foreach (string lease in entry.Leases.Where(lease => _last[lease] == entry))
+            entry.BeginIfFirst();
+            if (entry.IsWaiting)
             {
-                _last.Remove(lease);
+                entry.Result = WaitAndExecuteAsync(entry).MayBeAbandoned();
             }
-        }
 
-        entry.Result.SetFromTask(execution);
-        return await entry.Result.Task;
+            return (entry, entry.IsWaiting);
+        }
     }
 
-    private async Task<TResult> ExecuteAsync(Entry entry, Entry[] previous)
+    /// <summary>Removes one caller from an entry, and the entry with its last caller. False if the execution has begun.</summary>
+    private bool TryWithdraw(Entry entry)
     {
-        foreach (Entry earlier in previous)
-        {
-            await ((Task)earlier.Result.Task).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
         lock (_gate)
         {
-            entry.IsWaiting = false;
-        }
+            if (!entry.IsWaiting)
+            {
+                return false;
+            }
 
-        return await entry.Execute();
+            entry.Callers--;
+            if (entry.Callers == 0)
+            {
+                entry.Start.SetCanceled();
+                Remove(entry);
+            }
+
+            return true;
+        }
     }
 
-    /// <summary>One execution. While it waits, it takes over the function and the deadline of the copy whose deadline is latest.</summary>
-    private sealed class Entry(string[] leases, object? terms, Func<Task<TResult>> execute, Deadline deadline)
+    /// <summary>
+    /// An execution that has waited gets a new deadline. With the rest of its caller's, it would time out at a slow store while its write
+    /// is in flight, and the next execution would conflict with that write.
+    /// </summary>
+    private async Task<TResult> WaitAndExecuteAsync(Entry entry)
+    {
+        await entry.Start.Task;
+        return await ExecuteAsync(entry, Deadline.After(options.StoreDeadline, clock));
+    }
+
+    private async Task<TResult> ExecuteAsync(Entry entry, Deadline deadline)
+    {
+        try
+        {
+            return await entry.Execute(deadline);
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                Remove(entry);
+            }
+        }
+    }
+
+    /// <summary>Removes an entry from its lists, and begins the entries that have waited only for it. The caller holds the lock.</summary>
+    private void Remove(Entry entry)
+    {
+        foreach ((string lease, LinkedListNode<Entry> node) in entry.Leases.Zip(entry.Nodes))
+        {
+            LinkedList<Entry> list = node.List!;
+            list.Remove(node);
+            list.First?.Value.BeginIfFirst();
+            if (list.Count == 0)
+            {
+                _byLease.Remove(lease);
+            }
+        }
+    }
+
+    /// <summary>One execution, and its position in the list of each of its leases. The queue's lock guards it.</summary>
+    private sealed class Entry(string[] leases, object? terms, Func<Deadline, Task<TResult>> execute)
     {
         internal string[] Leases => leases;
 
-        internal Func<Task<TResult>> Execute { get; set; } = execute;
+        internal Func<Deadline, Task<TResult>> Execute => execute;
 
-        internal Deadline Deadline { get; set; } = deadline;
+        internal List<LinkedListNode<Entry>> Nodes { get; } = new(leases.Length);
 
-        internal bool IsWaiting { get; set; }
+        internal int Callers { get; set; } = 1;
 
-        internal TaskCompletionSource<TResult> Result { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        /// <summary>Completes when the execution may begin. It is cancelled if the entry is withdrawn.</summary>
+        internal TaskCompletionSource Start { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        /// <summary>The result that the callers share. It is set only if the entry has to wait.</summary>
+        internal Task<TResult> Result { get; set; } = null!;
+
+        internal bool IsWaiting => !Start.Task.IsCompleted;
 
         private object? Terms => terms;
 
         internal bool IsCopyOf(Entry other) => terms is not null && terms.Equals(other.Terms) && leases.ToHashSet().SetEquals(other.Leases);
+
+        internal void BeginIfFirst()
+        {
+            if (IsWaiting && Nodes.TrueForAll(node => node.Previous is null))
+            {
+                Start.SetResult();
+            }
+        }
     }
 }

@@ -23,10 +23,11 @@ internal sealed class DeliveryOperations(
     QueueStore store,
     LeaseExpiryTable expiryTable,
     SharedClock sharedClock,
+    CoordinationOptions options,
     TimeProvider clock
 )
 {
-    private readonly HolderRequestQueue<IReadOnlyList<string>> _queue = new(clock);
+    private readonly HolderRequestQueue<HashSet<DeliveryId>> _queue = new(options, clock);
 
     /// <summary>
     /// Ends leases: replaces the delivery record of each leased message with the result of <paramref name="next"/>, or deletes the message
@@ -40,10 +41,11 @@ internal sealed class DeliveryOperations(
         Deadline deadline,
         CancellationToken cancellationToken
     ) =>
-        _queue.RunAsync(
-            KeysOf(tailCache, leaseIds),
-            terms: null,
-            () => ChangeAsync(tailCache, leaseIds, next, isExtension: false, deadline, cancellationToken),
+        EnqueueAsync(
+            tailCache,
+            leaseIds,
+            sharedTerms: null,
+            (wanted, until) => ChangeAsync(tailCache, wanted, next, isExtension: false, until, cancellationToken),
             deadline,
             cancellationToken
         );
@@ -68,7 +70,7 @@ internal sealed class DeliveryOperations(
     /// would be redelivered while its consumer counts on the longer time.
     /// </summary>
     /// <returns>The leases that have ended, in the order given.</returns>
-    internal async Task<IReadOnlyList<string>> ExtendAsync(
+    internal Task<IReadOnlyList<string>> ExtendAsync(
         QueueTailCache tailCache,
         IReadOnlyList<string> leaseIds,
         TimeSpan atLeast,
@@ -76,18 +78,15 @@ internal sealed class DeliveryOperations(
         CancellationToken cancellationToken = default
     )
     {
-        IReadOnlyList<string> lost = await _queue.RunAsync(KeysOf(tailCache, leaseIds), atLeast, WriteAsync, deadline, cancellationToken);
+        return EnqueueAsync(tailCache, leaseIds, atLeast, WriteAsync, deadline, cancellationToken);
 
-        // The result may be that of a copy, which lists the same leases in another order.
-        return [.. leaseIds.Where(lost.Contains)];
-
-        Task<IReadOnlyList<string>> WriteAsync() =>
+        Task<HashSet<DeliveryId>> WriteAsync(DeliveryId[] wanted, Deadline until) =>
             ChangeAsync(
                 tailCache,
-                leaseIds,
+                wanted,
                 (leased, _) => leased with { LeaseMs = Math.Max(leased.LeaseMs, (long)atLeast.TotalMilliseconds) },
                 isExtension: true,
-                deadline,
+                until,
                 CancellationToken.None
             );
     }
@@ -129,20 +128,35 @@ internal sealed class DeliveryOperations(
         return messages;
     }
 
-    /// <summary>The keys name the queue, because a lease id that is sent to the wrong queue has a different result.</summary>
-    private static string[] KeysOf(QueueTailCache tailCache, IReadOnlyList<string> leaseIds) =>
-        [.. leaseIds.Distinct().Select(leaseId => $"{tailCache.Pointer}/{leaseId}")];
-
-    private Task<IReadOnlyList<string>> ChangeAsync(
+    /// <summary>Queues a change behind the earlier ones of its leases. Waiting changes with equal terms share one write.</summary>
+    /// <returns>The leases that had already ended, in the order given.</returns>
+    private async Task<IReadOnlyList<string>> EnqueueAsync(
         QueueTailCache tailCache,
         IReadOnlyList<string> leaseIds,
+        TimeSpan? sharedTerms,
+        Func<DeliveryId[], Deadline, Task<HashSet<DeliveryId>>> change,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        // The keys name the queue, because a lease id that is sent to the wrong queue has a different result.
+        DeliveryId[] wanted = Parse(leaseIds);
+        string pointer = tailCache.Pointer;
+        string[] keys = [.. wanted.Select(id => $"{pointer}/{id.ToLeaseId()}")];
+        HashSet<DeliveryId> changed = await _queue.RunAsync(keys, sharedTerms, until => change(wanted, until), deadline, cancellationToken);
+        return [.. leaseIds.Where(leaseId => DeliveryId.Parse(leaseId) is not { } id || !changed.Contains(id))];
+    }
+
+    /// <returns>The leases that were still held.</returns>
+    private Task<HashSet<DeliveryId>> ChangeAsync(
+        QueueTailCache tailCache,
+        DeliveryId[] wanted,
         Func<DeliveryRecord, QueueSettings, DeliveryRecord?> next,
         bool isExtension,
         Deadline deadline,
         CancellationToken cancellationToken
     )
     {
-        DeliveryId[] wanted = Parse(leaseIds);
         return transactions.ChangeMessagesAsync(
             tailCache.Pointer,
             isFirstAttempt => PlanAsync(useCache: isFirstAttempt),
@@ -150,11 +164,11 @@ internal sealed class DeliveryOperations(
             cancellationToken
         );
 
-        async Task<QueuePlan<IReadOnlyList<string>>> PlanAsync(bool useCache)
+        async Task<QueuePlan<HashSet<DeliveryId>>> PlanAsync(bool useCache)
         {
             if (await FindAsync(tailCache, wanted, useCache, deadline) is not { } tail)
             {
-                return new(leaseIds);
+                return new([]);
             }
 
             IReadOnlyDictionary<DeliveryId, VersionedDelivery> held = await FindHeldAsync(tail.Tree, wanted, useCache, deadline);
@@ -166,10 +180,9 @@ internal sealed class DeliveryOperations(
                 held = held.Where(lease => !lease.Key.Message.HasExpired(sharedClock.Now)).ToDictionary();
             }
 
-            IReadOnlyList<string> lost = [.. leaseIds.Where(leaseId => DeliveryId.Parse(leaseId) is not { } id || !held.ContainsKey(id))];
             if (held.Count == 0)
             {
-                return new(lost);
+                return new([]);
             }
 
             long now = sharedClock.Now;
@@ -179,7 +192,7 @@ internal sealed class DeliveryOperations(
                     new DeliveryTransition(delivery, next(delivery.Record, tail.Record.Settings)).OrRemovalIfExpired(now)
                 ),
             ];
-            return deliveries.Plan(lost, tail.Tree, transitions);
+            return deliveries.Plan(held.Keys.ToHashSet(), tail.Tree, transitions);
         }
     }
 

@@ -13,7 +13,8 @@ public sealed class HolderRequestQueueTests
     private readonly FakeTimeProvider _clock = new();
     private readonly HolderRequestQueue<string> _queue;
 
-    public HolderRequestQueueTests() => _queue = new HolderRequestQueue<string>(_clock);
+    public HolderRequestQueueTests() =>
+        _queue = new HolderRequestQueue<string>(new CoordinationOptions { StoreDeadline = s_deadline }, _clock);
 
     [Fact]
     public async Task Copy_shares_a_waiting_request_but_not_one_that_has_begun()
@@ -90,27 +91,48 @@ public sealed class HolderRequestQueueTests
     }
 
     [Fact]
-    public async Task Older_copy_times_out_at_its_own_deadline_and_the_newest_gets_the_exact_outcome()
+    public async Task Each_copy_times_out_at_its_own_deadline_and_their_execution_gets_a_new_one()
     {
         Request first = Send("first", ["a"]);
         Request older = Send("older", ["a"]);
         _clock.Advance(s_deadline / 2);
-        Request newest = Send("newest", ["a"]);
+        Request newer = Send("newer", ["a"]);
+
+        _clock.Advance(s_deadline / 2);
+        await Assert.ThrowsAsync<StoreUnavailableException>(() => Eventually.CompletesAsync("the older copy times out", older.Response));
         await first.FinishAsync();
-        await newest.BeginsAsync();
-
+        await older.BeginsAsync();
+        Assert.Equal(Deadline.After(s_deadline, _clock), older.Deadline);
         _clock.Advance(s_deadline / 2);
-        await Assert.ThrowsAsync<OutcomeUnknownException>(() => Eventually.CompletesAsync("the older copy times out", older.Response));
-        _clock.Advance(s_deadline / 2);
-        newest.Fail();
 
-        await Assert.ThrowsAsync<StoreUnavailableException>(() => newest.Response);
+        await Assert.ThrowsAsync<OutcomeUnknownException>(() => Eventually.CompletesAsync("the newer copy times out", newer.Response));
     }
 
-    private Request Send(string name, string[] leases, string? terms = "terms")
+    [Fact]
+    public async Task Request_whose_caller_gives_up_leaves_the_queue_at_once_and_is_never_executed()
+    {
+        using var giveUp = new CancellationTokenSource();
+        Request first = Send("first", ["a"]);
+        Request abandoned = Send("abandoned", ["a", "b"], "terms", giveUp.Token);
+        Request behindBoth = Send("behind both", ["a"]);
+        Request behindAbandoned = Send("behind abandoned", ["b"]);
+
+        await giveUp.CancelAsync();
+
+        await behindAbandoned.FinishAsync();
+        Assert.False(behindBoth.HasBegun);
+        await first.FinishAsync();
+        await behindBoth.FinishAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => abandoned.Response);
+        Assert.False(abandoned.HasBegun);
+    }
+
+    private Request Send(string name, string[] leases, string? terms = "terms") => Send(name, leases, terms, CancellationToken.None);
+
+    private Request Send(string name, string[] leases, string? terms, CancellationToken cancellationToken)
     {
         var request = new Request(name);
-        request.Response = _queue.RunAsync(leases, terms, request.ExecuteAsync, Deadline.After(s_deadline, _clock), default);
+        request.Response = _queue.RunAsync(leases, terms, request.ExecuteAsync, Deadline.After(s_deadline, _clock), cancellationToken);
         return request;
     }
 
@@ -124,8 +146,11 @@ public sealed class HolderRequestQueueTests
 
         internal bool HasBegun => _begun.Task.IsCompleted;
 
-        internal Task<string> ExecuteAsync()
+        internal Deadline Deadline { get; private set; }
+
+        internal Task<string> ExecuteAsync(Deadline deadline)
         {
+            Deadline = deadline;
             _begun.SetResult();
             return _finished.Task;
         }

@@ -1,6 +1,5 @@
 using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Holding;
-using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Locks;
 using LockService.Recipes.Preview.Groups;
 using LockService.Recipes.Testing;
@@ -54,36 +53,21 @@ public sealed class RenewerTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zoo
         Assert.All(renewals, renewal => Assert.Equal(grant.FencingToken, renewal!.FencingToken));
     }
 
-    /// <summary>The first write is applied before the copies are sent, so it must not be their result.</summary>
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public Task Copies_share_one_write_that_begins_after_them_even_if_callers_give_up(bool callersGiveUp) =>
+    [Fact]
+    public Task Renewal_that_has_waited_counts_its_expiry_from_its_own_arrival() =>
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
             LockRecipe locks = cluster.Start(network: network).Locks;
             LeaseGrant held = await TestInstances.GrantedAsync(locks.AcquireAsync("l", s_try, default));
-            string path = LeaseId.Parse("/lockservice", held.LeaseId)!.Path;
-            network.Latency = TimeSpan.FromMilliseconds(10);
-            using var giveUp = new CancellationTokenSource(callersGiveUp ? 0.8 * s_second : Timeout.InfiniteTimeSpan, cluster.Clock);
-            network.Stall(s_second, ProxyDirections.ToClient);
-            Task first = locks.RenewAsync("l", held.LeaseId, null, giveUp.Token);
-            await cluster.PassAsync(0.5 * s_second);
-            Assert.Equal(1, (await cluster.Observer.ExistsAsync(path))?.Version);
+            network.Stall(s_second);
+            DateTimeOffset sentAt = cluster.Clock.GetUtcNow();
 
-            Task second = locks.RenewAsync("l", held.LeaseId, null, giveUp.Token);
-            Task<LeaseGrant?> third = locks.RenewAsync("l", held.LeaseId, null, default);
-            await cluster.PassAsync(0.1 * s_second);
-            Task last = locks.RenewAsync("l", held.LeaseId, null, giveUp.Token);
-            await cluster.PassAsync(0.4 * s_second);
-            TimeSpan resumed = cluster.Now;
+            LeaseGrant?[] renewed = await Task.WhenAll(
+                Enumerable.Range(0, 2).Select(_ => locks.RenewAsync("l", held.LeaseId, null, default))
+            );
 
-            // A write that had begun before the first one's reply would conflict, and need two more round trips.
-            Assert.NotNull(await third);
-            Assert.InRange(cluster.Now - resumed, network.Latency, 3 * network.Latency);
-            Assert.Equal(2, (await cluster.Observer.ExistsAsync(path))?.Version);
-            Assert.All([first, second, last], copy => Assert.Equal(callersGiveUp, copy.IsCanceled));
+            Assert.All(renewed, grant => Assert.Equal(sentAt + held.Ttl, grant!.ExpiresAt));
         });
 
     [Fact]

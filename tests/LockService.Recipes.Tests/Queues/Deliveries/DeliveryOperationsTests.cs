@@ -6,7 +6,6 @@ using LockService.Recipes.Testing;
 using LockService.Simulation;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Documents;
-using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
 using static LockService.Recipes.Tests.Queues.QueueSteps;
@@ -40,36 +39,27 @@ public sealed class DeliveryOperationsTests
             Assert.Empty(await queues.AckAsync("q", [next.LeaseId], CancellationToken.None));
         });
 
-    /// <summary>The first extension is applied before the copies are sent, so it must not be their result.</summary>
     [Fact]
-    public Task Copies_of_an_extension_share_one_write_that_begins_after_them_even_if_the_first_caller_gives_up() =>
+    public Task Waiting_extensions_of_one_lease_each_get_their_own_list_of_lost_leases() =>
         Scenario.RunAsync(async cluster =>
         {
-            VirtualNetwork network = cluster.NewNetwork();
-            QueueRecipe queues = cluster.Start(network: network).Queues;
+            QueueRecipe queues = cluster.Start().Queues;
             await queues.EnqueueAsync("q", TestMessages.Bodies(1), default);
             string lease = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default)).LeaseId;
-            DeliveryId id = DeliveryId.Parse(lease)!.Value;
-            string path = new QueueTree("/lockservice", "q", id.Incarnation).Delivery(id.Message);
-            using var giveUp = new CancellationTokenSource(0.8 * s_second, cluster.Clock);
-            network.Stall(s_second, ProxyDirections.ToClient);
-            Task first = queues.ExtendAsync("q", [lease], null, giveUp.Token);
-            await cluster.PassAsync(0.5 * s_second);
-            Assert.Equal(1, (await cluster.Observer.ExistsAsync(path))?.Version);
 
             IReadOnlyList<string>[] lost = await Task.WhenAll(
+                queues.ExtendAsync("q", [lease], null, default),
                 queues.ExtendAsync("q", [lease, "x", "y"], null, default),
-                queues.ExtendAsync("q", ["y", "x", lease], null, default),
-                queues.ExtendAsync("other", [lease, "x", "y"], null, default)
+                queues.ExtendAsync("q", ["z", lease], null, default),
+                queues.ExtendAsync("other", [lease], null, default)
             );
 
-            Assert.True(first.IsCanceled);
-            Assert.Equal(2, (await cluster.Observer.ExistsAsync(path))?.Version);
             Assert.Equal(
                 [
+                    [],
                     ["x", "y"],
-                    ["y", "x"],
-                    [lease, "x", "y"],
+                    ["z"],
+                    [lease],
                 ],
                 lost
             );
