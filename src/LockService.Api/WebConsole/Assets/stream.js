@@ -44,6 +44,7 @@ export async function follow({ path, query }, signal, onEvent, onState) {
         last = event.id ?? last;
       }
 
+      onState("disconnected");
       await pause(1000);
     } catch (e) {
       if (signal.aborted) return;

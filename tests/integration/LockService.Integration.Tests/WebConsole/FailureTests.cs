@@ -87,6 +87,31 @@ public sealed class FailureTests(ConsoleFixture fixture)
     }
 
     [Fact]
+    public async Task Event_stream_that_ends_and_then_gets_429_is_not_shown_as_live_until_it_recovers()
+    {
+        RouteFulfillOptions? response = new() { ContentType = "text/event-stream", Body = "retry: 1000\n\n" };
+        await using ConsoleWindow window = await fixture.OpenAsync("counters", fixture.Ada);
+        await window.Page.RouteAsync("**/v1/locks/zz-over-share/events", route =>
+            response is { } replacement ? route.FulfillAsync(replacement) : route.ContinueAsync()
+        );
+
+        await window.GoAsync("locks/zz-over-share");
+        await window.SeeAsync("Disconnected");
+
+        response = new()
+        {
+            Status = 429,
+            Headers = [new("Retry-After", "1")],
+            ContentType = "application/problem+json",
+            Body = """{"status":429,"code":"quota-exceeded","detail":"Too many unread bytes."}""",
+        };
+        await window.SeeAsync("Too many unread bytes.");
+
+        response = null;
+        await window.SeeAsync("Live events");
+    }
+
+    [Fact]
     public async Task List_of_a_preview_that_was_disabled_after_the_page_loaded_explains_the_404()
     {
         await using ConsoleWindow window = await fixture.OpenAsync("counters", fixture.Ada);
