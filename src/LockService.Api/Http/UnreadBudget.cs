@@ -3,8 +3,8 @@ namespace LockService.Api.Http;
 /// <summary>Counts the bytes of the large bodies that clients have not finished reading. Thread-safe.</summary>
 /// <remarks>
 /// A body that several responses share, such as a cached configuration value, counts once, for its earliest reader. The size of a body is
-/// unknown when its request is admitted, so the total can exceed the limit. At twice the limit, the client with the most unread bytes loses
-/// the body that has not been read from for the longest time.
+/// unknown when its request is admitted, so the total can exceed the limit. At twice the limit, the body that has not been read from for
+/// the longest time is aborted, unless <see cref="Evictable"/> spares it.
 /// </remarks>
 internal sealed class UnreadBudget(long maxBytes)
 {
@@ -37,6 +37,7 @@ internal sealed class UnreadBudget(long maxBytes)
     {
         var reader = new Reader(this, body, caller, abort);
         reader.RecordProgress();
+        reader.Arrival = reader.LastProgress;
         List<Reader> evicted = [];
         lock (_gate)
         {
@@ -48,14 +49,13 @@ internal sealed class UnreadBudget(long maxBytes)
             _bodies[body].Add(reader);
             while (_bytes > 2 * maxBytes && _bodies.Count > 1)
             {
-                string largest = BytesByCaller().MaxBy(usage => usage.Value).Key;
-                (ReadOnlyMemory<byte> slowest, List<Reader> readers) = _bodies
-                    .Where(unread => unread.Value[0].Caller == largest)
-                    .MinBy(unread => unread.Value.Max(other => other.LastProgress));
+                ReadOnlyMemory<byte> slowest = Evictable().MinBy(unread => _bodies[unread].Max(other => other.LastProgress));
+                List<Reader> readers = _bodies[slowest];
+                string loser = readers[0].Caller;
 
                 // Other clients keep reading a shared body, which then counts for the earliest of them.
-                evicted.AddRange(readers.Where(other => other.Caller == largest));
-                readers.RemoveAll(other => other.Caller == largest);
+                evicted.AddRange(readers.Where(other => other.Caller == loser));
+                readers.RemoveAll(other => other.Caller == loser);
                 if (readers.Count == 0)
                 {
                     Remove(slowest);
@@ -71,6 +71,25 @@ internal sealed class UnreadBudget(long maxBytes)
         return reader;
     }
 
+    /// <summary>
+    /// Returns the bodies that may be aborted. If one client exceeds the limit by itself, these are its bodies. Otherwise they are all but
+    /// the earliest, up to the limit: on a slow link, clients that reconnect would abort each other before any of them had finished.
+    /// </summary>
+    private IEnumerable<ReadOnlyMemory<byte>> Evictable()
+    {
+        (string largest, long bytesOfLargest) = BytesByCaller().MaxBy(usage => usage.Value);
+        long bytesSoFar = 0;
+        foreach ((ReadOnlyMemory<byte> body, List<Reader> readers) in _bodies.OrderBy(unread => unread.Value[0].Arrival))
+        {
+            bytesSoFar += body.Length;
+            bool isEvictable = bytesOfLargest > maxBytes ? readers[0].Caller == largest : bytesSoFar > maxBytes;
+            if (isEvictable)
+            {
+                yield return body;
+            }
+        }
+    }
+
     private void Remove(ReadOnlyMemory<byte> body)
     {
         _bodies.Remove(body);
@@ -81,6 +100,9 @@ internal sealed class UnreadBudget(long maxBytes)
     internal sealed class Reader(UnreadBudget budget, ReadOnlyMemory<byte> body, string caller, CancellationTokenSource abort) : IDisposable
     {
         internal string Caller => caller;
+
+        /// <summary>A sequence number, which is higher for a response that was added later.</summary>
+        internal long Arrival { get; set; }
 
         /// <summary>A sequence number, which is higher for a response that was read from more recently.</summary>
         internal long LastProgress { get; private set; }

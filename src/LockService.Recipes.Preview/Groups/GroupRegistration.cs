@@ -12,7 +12,6 @@ internal static class GroupRegistration
     {
         services.AddRecipe<GroupRecipe>();
         services.AddSingleton<GroupReader>();
-        services.AddSingleton<GroupReadCoalescer>();
         services.AddSingleton<AssignmentDispatcher>();
         services.AddSingleton<GroupWatches>();
         services.AddSingleton<JoinRunner>();

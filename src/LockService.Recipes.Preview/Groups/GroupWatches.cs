@@ -1,17 +1,25 @@
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Tracking;
+using LockService.Store.Background;
+using LockService.Store.Batching;
 using LockService.Store.Feeds;
+using LockService.Store.Reads;
 
 namespace LockService.Recipes.Preview.Groups;
 
 /// <summary>Long polls and event streams of a group's members. Thread-safe.</summary>
 internal sealed class GroupWatches(
-    GroupReadCoalescer stateReads,
+    StoreClient store,
+    GroupReader reader,
+    BackgroundWork background,
     OverdueLeaseExpirer overdue,
     LeaseExpiryTable expiryTable,
     FeedRegistry<GroupEvent> feeds
 )
 {
+    /// <summary>Without this, every join would cause one full read of the group for each member that is long-polling it.</summary>
+    private readonly ReadCoalescer<GroupState> _reads = new(background, maxResources: int.MaxValue);
+
     /// <inheritdoc cref="GroupRecipe.GetAsync"/>
     internal Task<GroupState> GetAsync(LeaseResource group, GroupCondition condition, CancellationToken cancellationToken)
     {
@@ -29,34 +37,55 @@ internal sealed class GroupWatches(
     /// <inheritdoc cref="GroupRecipe.ListenAsync"/>
     internal async Task<Subscription<GroupEvent>> ListenAsync(LeaseResource group, string? lastEventId, CancellationToken cancellationToken)
     {
-        return await feeds.SubscribeAsync(
+        FeedRegistry<GroupEvent>.Listener listener = await feeds.ListenAsync(
             group.Path,
             () => new MemberFeed(expiryTable, group),
-            ReadSnapshotAsync,
-            lastEventId,
             cancellationToken
         );
+        var feed = (MemberFeed)listener.Feed;
+        long generation = 0;
+        return new Subscription<GroupEvent>(listener, PrepareAsync, _ => Task.FromResult(ReadSnapshot()), lastEventId);
 
-        async Task<(GroupEvent?, long)> ReadSnapshotAsync(MemberFeed feed, CancellationToken token)
+        async Task PrepareAsync(CancellationToken token)
         {
             // This read supplies the generation and updates the leases' remaining times. It comes first, so that a client that waits for a
-            // later generation misses no change.
-            GroupState read = await ReadAsync(group, token);
-            (GroupMember[] members, long position) = await feed.CaptureMembersAsync(token);
-            return (new GroupEvent(GroupEventType.Resync, group.Name) { State = read with { Members = members } }, position);
+            // later generation misses no change. It does not wait for overdue members to expire: thousands of streams would each set
+            // watches for that, and the expiry follows as an event.
+            generation = (await ReadSharedAsync(group, token)).Generation;
+            await feed.CatchUpAsync(token);
+        }
+
+        (GroupEvent?, long) ReadSnapshot()
+        {
+            (GroupMember[] members, long position) = feed.ReadSnapshot();
+            return (
+                new GroupEvent(GroupEventType.Resync, group.Name) { State = new GroupState(group.Name, generation, members) },
+                position
+            );
         }
     }
 
     /// <summary>Reads a group, first expiring any members whose leases are overdue.</summary>
     private async Task<GroupState> ReadAsync(LeaseResource group, CancellationToken cancellationToken)
     {
-        GroupState state = await stateReads.ReadAsync(group, cancellationToken);
+        GroupState state = await ReadSharedAsync(group, cancellationToken);
         bool hasChanged = await overdue.TryExpireAsync(state.LeasePaths, cancellationToken);
         if (!hasChanged)
         {
             return state;
         }
 
-        return await stateReads.ReadAsync(group, cancellationToken);
+        return await ReadSharedAsync(group, cancellationToken);
     }
+
+    private Task<GroupState> ReadSharedAsync(LeaseResource group, CancellationToken cancellationToken) =>
+        _reads.ReadAsync(
+            group.Path,
+            () =>
+                store.RunWithRetriesAsync(
+                    (client, token) => reader.ReadAsync(client, group, GroupRecipe.MaxMembers, token),
+                    CancellationToken.None
+                ),
+            cancellationToken
+        );
 }

@@ -23,20 +23,28 @@ internal sealed class MemberFeed(LeaseExpiryTable expiryTable, LeaseResource gro
     /// </summary>
     private readonly HashSet<string> _expired = [];
 
+    private volatile Captured _captured = new([], 0);
+
     /// <summary>Whether the feed also publishes <see cref="GroupEventType.AssignmentChanged"/>.</summary>
     internal bool ReportsAssignmentChanges { get; init; }
 
     protected override GroupEvent Resync => new(GroupEventType.Resync, group.Name);
 
-    /// <summary>Returns the members that the published events describe, sorted by name, and the position in the log.</summary>
-    internal Task<(GroupMember[] Members, long Position)> CaptureMembersAsync(CancellationToken cancellationToken) =>
-        CaptureAsync(
-            () =>
-                _members
-                    .Select(entry => ToMember(entry.Key, entry.Value.Record))
-                    .OrderBy(member => member.Member, ResourceName.Order)
-                    .ToArray(),
-            cancellationToken
+    /// <summary>Returns the members that were captured last, sorted by name, and their position in the log. Thread-safe.</summary>
+    internal (GroupMember[] Members, long Position) ReadSnapshot()
+    {
+        ((string Node, MemberRecord Record)[] members, long position) = _captured;
+        return ([.. members.Select(member => ToMember(member.Node, member.Record))], position);
+    }
+
+    protected override void Capture() =>
+        _captured = new Captured(
+            [
+                .. _members
+                    .OrderBy(entry => MemberRecord.MemberOf(entry.Key)!, ResourceName.Order)
+                    .Select(entry => (entry.Key, entry.Value.Record)),
+            ],
+            Log.End
         );
 
     protected override bool IsWanted(string name) => MemberRecord.MemberOf(name) is not null;
@@ -128,4 +136,6 @@ internal sealed class MemberFeed(LeaseExpiryTable expiryTable, LeaseResource gro
                 Weight = record.Weight,
             }
         );
+
+    private sealed record Captured((string Node, MemberRecord Record)[] Members, long Position);
 }

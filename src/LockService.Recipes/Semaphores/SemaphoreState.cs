@@ -6,7 +6,7 @@ namespace LockService.Recipes.Semaphores;
 /// <param name="Name">The semaphore.</param>
 /// <param name="Limit">The total number of permits.</param>
 /// <param name="Available">The number of free permits.</param>
-/// <param name="Holders">The first 100 holders.</param>
+/// <param name="Holders">The first 100 holders, or 10 in a rejection.</param>
 /// <param name="Waiters">The first 100 waiters in the order in which they will be served.</param>
 /// <param name="QueueLength">Number of all waiters.</param>
 public sealed record SemaphoreState(

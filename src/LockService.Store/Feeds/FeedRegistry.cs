@@ -60,26 +60,6 @@ internal sealed class FeedRegistry<TEvent>(
         }
     }
 
-    /// <summary>Subscribes to a feed whose snapshots are taken from the feed's own state, so that they match its events exactly.</summary>
-    /// <param name="directory">The directory to watch.</param>
-    /// <param name="newFeed">Creates the feed if this instance does not watch the directory yet.</param>
-    /// <param name="readSnapshot">Returns a snapshot, and the position in the feed's log at which it was taken.</param>
-    /// <param name="lastEventId">The id of the last event received, to resume after it; null to start with a snapshot.</param>
-    /// <param name="cancellationToken">Cancels the operation.</param>
-    /// <inheritdoc cref="ListenAsync" path="/exception"/>
-    internal async Task<Subscription<TEvent>> SubscribeAsync<TFeed>(
-        string directory,
-        Func<TFeed> newFeed,
-        Func<TFeed, CancellationToken, Task<(TEvent? Snapshot, long Position)>> readSnapshot,
-        string? lastEventId,
-        CancellationToken cancellationToken
-    )
-        where TFeed : Feed<TEvent>
-    {
-        Listener listener = await ListenAsync(directory, newFeed, cancellationToken);
-        return new Subscription<TEvent>(listener, token => readSnapshot((TFeed)listener.Feed, token), lastEventId);
-    }
-
     /// <summary>
     /// Reads a state, and reads it again after every event in the directory, until it satisfies a predicate or the timeout elapses.
     /// If <paramref name="changesIn"/> returns a time after which the state changes without an event, it is also read again then.

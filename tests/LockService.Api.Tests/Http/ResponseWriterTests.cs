@@ -55,6 +55,35 @@ public sealed class ResponseWriterTests : IDisposable
     }
 
     [Fact]
+    public async Task Among_many_clients_a_slow_one_loses_and_the_earliest_bodies_can_finish()
+    {
+        Task[] slow = [.. Enumerable.Range(0, 3).Select(i => Write($"slow {i}").Writing)];
+
+        (Task prompt, _) = Write("prompt", new byte[BodyBytes * 3 / 2]);
+
+        await Eventually.CompletesAsync("the first body beyond the limit is aborted", slow[2]);
+        Assert.DoesNotContain([slow[0], slow[1], prompt], writing => writing.IsCompleted);
+    }
+
+    [Fact]
+    public async Task Body_keeps_its_slot_until_it_is_read_or_counts_towards_the_budget()
+    {
+        UnreadBudget budget = _services.GetRequiredService<ResponseWriter>().Watchers;
+        (MemoryStream promptSlot, MemoryStream slowSlot) = (new(), new());
+        (Task prompt, PipeReader input) = Write("prompt", slot: promptSlot);
+        _ = Write("slow", slot: slowSlot);
+        Assert.Equal((0, true, true), (budget.Bytes, promptSlot.CanRead, slowSlot.CanRead));
+
+        await input.CompleteAsync();
+        await Eventually.CompletesAsync("the first body is written", prompt);
+        Assert.Equal((0, false, true), (budget.Bytes, promptSlot.CanRead, slowSlot.CanRead));
+
+        _clock.Advance(ResponseWriter.SlotTime);
+        await Eventually.TrueAsync("the slow reader loses its slot", () => !slowSlot.CanRead);
+        Assert.Equal(BodyBytes, budget.Bytes);
+    }
+
+    [Fact]
     public async Task Slow_watcher_is_aborted_only_when_it_stops_reading()
     {
         (Task writing, PipeReader input) = Write("slow");
@@ -78,7 +107,7 @@ public sealed class ResponseWriterTests : IDisposable
         input.AdvanceTo((await Eventually.CompletesAsync("the next part is written", input.ReadAsync().AsTask())).Buffer.Start);
     }
 
-    private (Task Writing, PipeReader Input) Write(string caller, byte[]? body = null)
+    private (Task Writing, PipeReader Input) Write(string caller, byte[]? body = null, IDisposable? slot = null)
     {
         var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
         var context = new DefaultHttpContext
@@ -87,6 +116,6 @@ public sealed class ResponseWriterTests : IDisposable
             TraceIdentifier = caller,
             Response = { Body = pipe.Writer.AsStream() },
         };
-        return (ResponseWriter.WriteAsync(context, body ?? new byte[BodyBytes], isWatcher: true), pipe.Reader);
+        return (ResponseWriter.WriteAsync(context, body ?? new byte[BodyBytes], isWatcher: true, slot), pipe.Reader);
     }
 }

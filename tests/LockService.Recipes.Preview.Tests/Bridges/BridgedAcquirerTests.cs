@@ -297,6 +297,24 @@ public sealed class BridgedAcquirerTests
                     .Locks.AcquireAsync("report", s_try with { Wait = TimeSpan.FromSeconds(3), Key = TestKeys.Request("k") }, default);
         });
 
+    [Fact]
+    public Task Rejection_counts_the_leases_that_it_does_not_list_as_holders_or_waiters() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            LockRecipe locks = cluster.Start(Bridged).Locks;
+            AcquireOptions shared = s_wait with { Mode = LockMode.Shared };
+            await Task.WhenAll(Enumerable.Range(0, 12).Select(_ => locks.AcquireAsync("report", shared, default)));
+            string writer = await EnterAsync(cluster, "report", "__WRIT__");
+            Task[] behindWriter = [.. Enumerable.Range(0, 3).Select(_ => locks.AcquireAsync("report", shared, default))];
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
+
+            LeaseResourceState state = Assert.IsType<AcquireResult.Held>(await locks.AcquireAsync("report", s_try, default)).State;
+
+            Assert.Equal((10, 12, 4), (state.Holders.Count, state.HolderCount, state.QueueLength));
+            await cluster.Observer.DeleteAsync(writer);
+            await Task.WhenAll(behindWriter);
+        });
+
     private static CoordinationOptions Bridged(CoordinationOptions options) =>
         options.WithPreview(new() { Bridges = [new BridgeOptions("report*", BridgedRecipe.InterProcessReadWriteLock, Folder)] });
 

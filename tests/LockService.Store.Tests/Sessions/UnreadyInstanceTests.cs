@@ -37,6 +37,7 @@ public sealed class UnreadyInstanceTests
                 await cluster.PassAsync(10 * s_second);
                 Assert.False(waiting.IsCompleted, waiting.Exception?.ToString());
 
+                using Subscription<LeaseEvent> withoutSnapshot = await instance.Locks.ListenAsync("name", null, default);
                 network.Refuse(20 * s_second);
                 network.Cut();
                 await cluster.PassAsync(11 * s_second);
@@ -44,6 +45,7 @@ public sealed class UnreadyInstanceTests
                 Exception? failure = waiting.Exception?.InnerException;
                 Assert.True(failure is DrainingException or OutcomeUnknownException or StoreUnavailableException, failure?.ToString());
                 await Assert.ThrowsAsync<DrainingException>(() => instance.Locks.ListenAsync("name", null, default));
+                await Assert.ThrowsAsync<DrainingException>(() => withoutSnapshot.PrepareSnapshotAsync(default));
                 await cluster.PassAsync(25 * s_second);
             }
         });

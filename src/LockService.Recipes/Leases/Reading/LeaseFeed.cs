@@ -28,15 +28,23 @@ internal sealed class LeaseFeed<TEvent>(
     private HashSet<string> _waiting = [];
     private LeaseDocument _document = LeaseDocument.Empty;
     private LeaseDocument _loaded = LeaseDocument.Empty;
+    private volatile Captured _captured = new(LeaseDocument.Empty, [], 0);
 
     protected override TEvent Resync => translate(new LeaseEvent(LeaseEventType.Resync, resource.Name))!;
 
-    /// <summary>Returns a resync event with the state that the published events describe, and its position in the log.</summary>
+    /// <summary>Returns a resync event with the state that was captured last, and its position in the log. Thread-safe.</summary>
     internal async Task<(TEvent? Snapshot, long Position)> ReadSnapshotAsync(CancellationToken cancellationToken)
     {
-        (LeaseDocument document, long position) = await CaptureAsync(PublishedDocument, cancellationToken);
-        LeaseResourceState state = await leaseReader.DescribeAsync(resource, document, withWaiters: true, cancellationToken);
+        (LeaseDocument document, LeaseRecord[] leases, long position) = _captured;
+        LeaseResourceState state = await leaseReader.DescribeKnownAsync(resource, document, leases, cancellationToken);
         return (translate(new LeaseEvent(LeaseEventType.Resync, resource.Name) { State = state }), position);
+    }
+
+    protected override void Capture()
+    {
+        LeaseDocument document = PublishedDocument();
+        IEnumerable<LeaseRecord> leases = document.Holders.Where(holder => !holder.IsDelay).Select(holder => _known[holder.Node].Record);
+        _captured = new Captured(document, [.. leases.Take(LeaseReader.MaxListedHolders)], Log.End);
     }
 
     protected override bool IsWanted(string name) => name.Length == 0 || LeaseId.IsNodeName(name);
@@ -213,6 +221,8 @@ internal sealed class LeaseFeed<TEvent>(
     }
 
     private TimeSpan Remaining(FeedEntry known) => expiryTable.Remaining(resource.ChildPath(known.Node)) ?? known.Record.Duration;
+
+    private sealed record Captured(LeaseDocument Document, LeaseRecord[] Leases, long Position);
 
     private sealed class FeedEntry(string node, LeaseRecord record)
     {

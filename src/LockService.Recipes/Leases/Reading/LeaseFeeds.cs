@@ -15,19 +15,17 @@ internal sealed class LeaseFeeds<TEvent>(
     where TEvent : CoordinationEvent
 {
     /// <summary>Subscribes to the events of a resource, starting after the given event or else with a snapshot.</summary>
-    internal Task<Subscription<TEvent>> SubscribeAsync(
+    internal async Task<Subscription<TEvent>> SubscribeAsync(
         LeaseResource resource,
         Func<LeaseEvent, TEvent?> translate,
         string? lastEventId,
         CancellationToken cancellationToken
-    ) =>
-        feeds.SubscribeAsync(
-            resource.Path,
-            () => NewFeed(resource, translate),
-            (feed, token) => feed.ReadSnapshotAsync(token),
-            lastEventId,
-            cancellationToken
-        );
+    )
+    {
+        FeedRegistry<TEvent>.Listener listener = await ListenAsync(resource, translate, cancellationToken);
+        var feed = (LeaseFeed<TEvent>)listener.Feed;
+        return new Subscription<TEvent>(listener, feed.CatchUpAsync, feed.ReadSnapshotAsync, lastEventId);
+    }
 
     internal Task<FeedRegistry<TEvent>.Listener> ListenAsync(
         LeaseResource resource,

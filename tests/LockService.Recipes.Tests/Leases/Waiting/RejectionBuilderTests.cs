@@ -104,5 +104,59 @@ public sealed class RejectionBuilderTests
             Assert.IsType<PermitResult.NoPermits>(await waiting);
         });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Rejection_reads_10_live_holders_and_counts_the_others(bool hasKey) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            const int leaseBytes = 4_000;
+            VirtualNetwork network = cluster.NewNetwork();
+            CoordinationInstance granting = cluster.Start();
+            await using CoordinationInstance rejecting = cluster.StartWithoutSweeps(network: network);
+            AcquireOptions dead = s_other with
+            {
+                Mode = LockMode.Shared,
+                Ttl = TimeSpan.FromSeconds(1),
+                LockDelay = TimeSpan.FromMinutes(1),
+            };
+            AcquireOptions live = dead with
+            {
+                Owner = "live",
+                Ttl = TimeSpan.FromHours(1),
+                Metadata = new Dictionary<string, string> { ["a"] = new('x', leaseBytes) },
+            };
+            foreach (AcquireOptions holder in Enumerable.Repeat(dead, 12).Concat(Enumerable.Repeat(live, 30)))
+            {
+                await TestInstances.GrantedAsync(granting.Locks.AcquireAsync("l", holder, default));
+            }
+
+            await cluster.PassAsync(TimeSpan.FromSeconds(3));
+            long bytes = network.BytesReceived;
+
+            var held = Assert.IsType<AcquireResult.Held>(await rejecting.Locks.AcquireAsync("l", hasKey ? Keyed("k") : s_other, default));
+
+            Assert.InRange((network.BytesReceived - bytes) / leaseBytes, 10, 19);
+            Assert.Equal(Enumerable.Repeat("live", 10), held.State.Holders.Select(holder => holder.Owner));
+            Assert.Equal(30, held.State.HolderCount);
+            Assert.InRange(held.RetryAfter, TimeSpan.FromSeconds(50), TimeSpan.FromSeconds(65));
+        });
+
+    [Fact]
+    public Task Rejection_of_a_semaphore_lists_10_holders_and_counts_all_permits_and_waiters() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            SemaphoreRecipe semaphores = cluster.Start().Semaphores;
+            var one = new PermitOptions { Owner = "me", Limit = 13 };
+            await Task.WhenAll(Enumerable.Range(0, 12).Select(_ => semaphores.AcquireAsync("s", one, default)));
+            Task waiting = semaphores.AcquireAsync("s", one with { Permits = 2, Wait = TimeSpan.FromSeconds(2) }, default);
+            await cluster.PassAsync(TimeSpan.FromSeconds(1));
+
+            SemaphoreState state = Assert.IsType<PermitResult.NoPermits>(await semaphores.AcquireAsync("s", one, default)).State;
+
+            Assert.Equal((10, 1, 1), (state.Holders.Count, state.Available, state.QueueLength));
+            await waiting;
+        });
+
     private static AcquireOptions Keyed(string key) => new() { Owner = "me", Key = TestKeys.Request(key) };
 }

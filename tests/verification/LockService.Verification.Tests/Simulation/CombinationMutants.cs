@@ -21,8 +21,9 @@ internal static class CombinationMutants
                 [
                     new(
                         Recipes + "Leases/Reading/LeaseFeed.cs",
-                        "(LeaseDocument document, long position) = await CaptureAsync(PublishedDocument, cancellationToken);",
-                        "long position = Log.End; LeaseDocument document = await leaseStore.Of(resource.Kind).ReadAsync(resource.Name, cancellationToken);"
+                        "LeaseResourceState state = await leaseReader.DescribeKnownAsync(resource, document, leases, cancellationToken);",
+                        "position = Log.End; document = await leaseStore.Of(resource.Kind).ReadAsync(resource.Name, cancellationToken); "
+                            + "LeaseResourceState state = await leaseReader.DescribeAsync(resource, document, true, cancellationToken);"
                     ),
                 ],
             },
