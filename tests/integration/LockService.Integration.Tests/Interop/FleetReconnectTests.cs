@@ -23,9 +23,9 @@ public sealed class FleetReconnectTests : IDisposable
 
     public void Dispose() => _directory.Delete(recursive: true);
 
-    /// <summary>The fleet has the 2,000 connections that docs/operations/scaling.md allows for one core.</summary>
+    /// <summary>The fleet has twice the connections that docs/operations/scaling.md allows for one core.</summary>
     [Fact]
-    public async Task Holders_keep_leases_of_10s_while_1600_waits_reconnect_over_TLS_after_a_crash()
+    public async Task Holders_keep_leases_of_10s_while_4000_waits_reconnect_over_TLS_after_a_crash()
     {
         await GoClientTests.RunAsync("go", "build", "-o", PathOf("fleet"), "./internal/fleet");
         await Tool.RunAsync("bash", "-ec", CreateCredentials, _directory.FullName, ServiceProcess.Executable);
@@ -72,7 +72,7 @@ public sealed class FleetReconnectTests : IDisposable
 
     private Process StartFleet()
     {
-        var start = new ProcessStartInfo("taskset", ["-c", "1", PathOf("fleet"), "-clients=200", "-waits=8", "-ttl=10s"])
+        var start = new ProcessStartInfo("taskset", ["-c", "1", PathOf("fleet"), "-clients=200", "-waits=20", "-ttl=10s"])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
