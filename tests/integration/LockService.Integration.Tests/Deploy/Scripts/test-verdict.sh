@@ -52,9 +52,9 @@ prints 'Leaving out the tests with processes of another user' run SKIPPED=of_ano
 # The fault run is selected by its name. The other tests of its suite must not hide that the name matches nothing.
 faults=artifacts/bin/LockService.Verification.Tests/release/LockService.Verification.Tests
 stand_in $faults "$suite"
-prints '2 passed' env -i PATH="$PWD/bin:$PATH" PASSED=1 tests/run.sh --faults
+prints '3 passed' env -i PATH="$PWD/bin:$PATH" PASSED=1 tests/run.sh --faults
 stand_in $faults "[[ \$* != *Name~FaultSuiteTests* ]] || PASSED=0; $suite"
-fails_with '1 passed, 1 failed' env -i PATH="$PWD/bin:$PATH" PASSED=1 tests/run.sh --faults
+fails_with '2 passed, 1 failed' env -i PATH="$PWD/bin:$PATH" PASSED=1 tests/run.sh --faults
 
 stand_in bin/dotnet false
 fails_with 'a step outside the tests' run
