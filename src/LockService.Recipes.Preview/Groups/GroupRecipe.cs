@@ -92,7 +92,7 @@ internal sealed class GroupRecipe(
     /// <param name="ttl">500 ms to 24 h. Null or a shorter time keeps the current TTL.</param>
     /// <param name="data">New JSON data for the member, at most <see cref="MaxDataBytes"/> bytes; null keeps the current data.</param>
     /// <param name="key">The idempotency key; null for none. Ignored without <paramref name="data"/>.</param>
-    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <param name="cancellationToken">Cancels the call, at the latest when its write has ended. The write may still be applied.</param>
     /// <returns>The lease; null if it has ended or never existed.</returns>
     /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
     public async Task<MemberLease?> RenewAsync(

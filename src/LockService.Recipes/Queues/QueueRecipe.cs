@@ -205,7 +205,7 @@ internal sealed class QueueRecipe(
     /// <param name="name">The queue.</param>
     /// <param name="leaseIds">The leases.</param>
     /// <param name="lease">The new duration, 500 ms to 24 h. If it is null or shorter, a lease keeps its duration.</param>
-    /// <param name="cancellationToken">Stops waiting for the result. The leases may still be extended.</param>
+    /// <param name="cancellationToken">Cancels the call, at the latest when its write has ended. The write may still be applied.</param>
     /// <returns>The ids of the leases that had already ended.</returns>
     /// <inheritdoc cref="AckAsync" path="/exception"/>
     public Task<IReadOnlyList<string>> ExtendAsync(

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using LockService.Store;
 using LockService.Store.Background;
 
@@ -33,10 +34,13 @@ internal sealed class HolderRequestQueue<TResult>(CoordinationOptions options, T
     /// Executes the request by the given deadline. If copies may share the execution, the caller must not be able to cancel it.
     /// </param>
     /// <param name="deadline">Bounds this call. An execution that has waited can outlast it.</param>
-    /// <param name="cancellationToken">Stops waiting for the result.</param>
+    /// <param name="cancellationToken">
+    /// Cancels the call. A call that did not have to wait is cancelled only when its execution has ended, so that a client cannot leave
+    /// work behind by disconnecting.
+    /// </param>
     /// <exception cref="StoreUnavailableException">The deadline passed before the execution began.</exception>
     /// <exception cref="OutcomeUnknownException">The deadline passed during the execution.</exception>
-    internal async Task<TResult> RunAsync(
+    internal Task<TResult> RunAsync(
         string[] leases,
         object? terms,
         Func<Deadline, Task<TResult>> execute,
@@ -44,13 +48,22 @@ internal sealed class HolderRequestQueue<TResult>(CoordinationOptions options, T
         CancellationToken cancellationToken
     )
     {
-        cancellationToken.ThrowIfCancellationRequested();
-        (Entry entry, bool mustWait) = Join(new Entry(leases, terms, execute));
-        if (!mustWait)
+        if (cancellationToken.IsCancellationRequested)
         {
-            return await ExecuteAsync(entry, deadline).MayBeAbandoned().WaitAsync(cancellationToken);
+            return Task.FromCanceled<TResult>(cancellationToken);
         }
 
+        (Entry entry, bool mustWait) = Join(new Entry(leases, terms, execute));
+        if (mustWait)
+        {
+            return WaitForResultAsync(entry, deadline, cancellationToken);
+        }
+
+        return ExecuteAsync(entry, deadline, cancellationToken);
+    }
+
+    private async Task<TResult> WaitForResultAsync(Entry entry, Deadline deadline, CancellationToken cancellationToken)
+    {
         Task untilDeadline = entry.Result.WaitAsync(deadline.Remaining(clock), clock, cancellationToken);
         await untilDeadline.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (entry.Result.IsCompleted)
@@ -69,26 +82,28 @@ internal sealed class HolderRequestQueue<TResult>(CoordinationOptions options, T
     {
         lock (_gate)
         {
-            Entry[] previous = [.. entry.Leases.Select(lease => _byLease.GetValueOrDefault(lease)?.Last!.Value).OfType<Entry>().Distinct()];
-            if (previous is [{ IsWaiting: true } waiting] && waiting.IsCopyOf(entry))
+            Entry? last = entry.Leases is [var first, ..] ? _byLease.GetValueOrDefault(first)?.Last!.Value : null;
+            if (last is { Start: not null } && last.IsCopyOf(entry))
             {
-                waiting.Callers++;
-                return (waiting, MustWait: true);
+                last.Callers++;
+                return (last, MustWait: true);
             }
 
-            foreach (string lease in entry.Leases)
+            for (int i = 0; i < entry.Leases.Length; i++)
             {
-                _byLease.TryAdd(lease, []);
-                entry.Nodes.Add(_byLease[lease].AddLast(entry));
+                ref LinkedList<Entry>? list = ref CollectionsMarshal.GetValueRefOrAddDefault(_byLease, entry.Leases[i], out _);
+                list ??= [];
+                entry.Nodes[i] = list.AddLast(entry);
             }
 
-            entry.BeginIfFirst();
-            if (entry.IsWaiting)
+            if (entry.IsFirst)
             {
-                entry.Result = WaitAndExecuteAsync(entry).MayBeAbandoned();
+                return (entry, MustWait: false);
             }
 
-            return (entry, entry.IsWaiting);
+            entry.Start = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            entry.Result = WaitAndExecuteAsync(entry, entry.Start.Task).MayBeAbandoned();
+            return (entry, MustWait: true);
         }
     }
 
@@ -97,7 +112,7 @@ internal sealed class HolderRequestQueue<TResult>(CoordinationOptions options, T
     {
         lock (_gate)
         {
-            if (!entry.IsWaiting)
+            if (entry.Start is null)
             {
                 return false;
             }
@@ -117,17 +132,19 @@ internal sealed class HolderRequestQueue<TResult>(CoordinationOptions options, T
     /// An execution that has waited gets a new deadline. With the rest of its caller's, it would time out at a slow store while its write
     /// is in flight, and the next execution would conflict with that write.
     /// </summary>
-    private async Task<TResult> WaitAndExecuteAsync(Entry entry)
+    private async Task<TResult> WaitAndExecuteAsync(Entry entry, Task start)
     {
-        await entry.Start.Task;
-        return await ExecuteAsync(entry, Deadline.After(options.StoreDeadline, clock));
+        await start;
+        return await ExecuteAsync(entry, Deadline.After(options.StoreDeadline, clock), CancellationToken.None);
     }
 
-    private async Task<TResult> ExecuteAsync(Entry entry, Deadline deadline)
+    private async Task<TResult> ExecuteAsync(Entry entry, Deadline deadline, CancellationToken cancellationToken)
     {
         try
         {
-            return await entry.Execute(deadline);
+            TResult result = await entry.Execute(deadline);
+            cancellationToken.ThrowIfCancellationRequested();
+            return result;
         }
         finally
         {
@@ -141,14 +158,14 @@ internal sealed class HolderRequestQueue<TResult>(CoordinationOptions options, T
     /// <summary>Removes an entry from its lists, and begins the entries that have waited only for it. The caller holds the lock.</summary>
     private void Remove(Entry entry)
     {
-        foreach ((string lease, LinkedListNode<Entry> node) in entry.Leases.Zip(entry.Nodes))
+        for (int i = 0; i < entry.Leases.Length; i++)
         {
-            LinkedList<Entry> list = node.List!;
-            list.Remove(node);
+            LinkedList<Entry> list = entry.Nodes[i].List!;
+            list.Remove(entry.Nodes[i]);
             list.First?.Value.BeginIfFirst();
             if (list.Count == 0)
             {
-                _byLease.Remove(lease);
+                _byLease.Remove(entry.Leases[i]);
             }
         }
     }
@@ -160,17 +177,17 @@ internal sealed class HolderRequestQueue<TResult>(CoordinationOptions options, T
 
         internal Func<Deadline, Task<TResult>> Execute => execute;
 
-        internal List<LinkedListNode<Entry>> Nodes { get; } = new(leases.Length);
+        internal LinkedListNode<Entry>[] Nodes { get; } = new LinkedListNode<Entry>[leases.Length];
 
         internal int Callers { get; set; } = 1;
 
-        /// <summary>Completes when the execution may begin. It is cancelled if the entry is withdrawn.</summary>
-        internal TaskCompletionSource Start { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        /// <summary>Begins the execution, or is cancelled if the entry is withdrawn. Null once the execution has begun.</summary>
+        internal TaskCompletionSource? Start { get; set; }
 
         /// <summary>The result that the callers share. It is set only if the entry has to wait.</summary>
         internal Task<TResult> Result { get; set; } = null!;
 
-        internal bool IsWaiting => !Start.Task.IsCompleted;
+        internal bool IsFirst => Array.TrueForAll(Nodes, node => node.Previous is null);
 
         private object? Terms => terms;
 
@@ -178,9 +195,10 @@ internal sealed class HolderRequestQueue<TResult>(CoordinationOptions options, T
 
         internal void BeginIfFirst()
         {
-            if (IsWaiting && Nodes.TrueForAll(node => node.Previous is null))
+            if (Start is not null && IsFirst)
             {
                 Start.SetResult();
+                Start = null;
             }
         }
     }

@@ -17,7 +17,7 @@ public sealed class HolderRequestQueueTests
         _queue = new HolderRequestQueue<string>(new CoordinationOptions { StoreDeadline = s_deadline }, _clock);
 
     [Fact]
-    public async Task Copy_shares_a_waiting_request_but_not_one_that_has_begun()
+    public async Task Copy_shares_a_waiting_request_but_not_a_request_that_has_begun()
     {
         Request first = Send("first", ["a", "b"]);
         Request second = Send("second", ["a", "b"]);
