@@ -127,3 +127,12 @@ def test_renewals_continue_after_the_process_could_not_start_a_thread(caplog: py
     assert lease.is_held
     lease.mark_released()
     assert logging.ERROR in [record.levelno for record in caplog.records]
+
+
+def test_success_of_an_earlier_renewal_does_not_cancel_an_extra_one() -> None:
+    lease, renewer = LeaseState("id", 1, ttl=3600, expires_at=now() + 3600), Renewer(mock.Mock(return_value={}), 10)
+    with renewer._changed:  # The scheduler cannot run between these calls.
+        renewer.add(lease)
+        renewer.renew_now(1)
+        lease.extend(now(), 3600)
+    assert lease.lost.wait(TIMEOUT)

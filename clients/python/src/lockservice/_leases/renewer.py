@@ -71,7 +71,7 @@ class Renewer:
         with self._changed:
             for lease in self._leases:
                 if fencing_token in (None, lease.fencing_token):
-                    lease.renew_at = 0
+                    lease.is_urgent = True
             self._changed.notify()
 
     def _run(self) -> None:
@@ -109,16 +109,16 @@ class Renewer:
 
     def _renew_due(self) -> None:
         current = now()
-        if all(lease.renew_at > current for lease in self._leases):
+        if not any(lease.is_urgent or lease.renew_at <= current for lease in self._leases):
             return
         # Include the leases that are due soon, so that they share one renewal request from now on.
-        due = [lease for lease in self._leases if lease.renew_at - current <= lease.ttl / 6]
+        due = [lease for lease in self._leases if lease.is_urgent or lease.renew_at - current <= lease.ttl / 6]
         for lease in due:
             # An extra renewal may hang on a frozen instance too, so it must not postpone the resend, which fails over.
-            is_extra = lease.renew_at == 0
-            if not is_extra or lease.resend_at <= current:
+            if not lease.is_urgent or lease.resend_at <= current:
                 lease.resend_at = current + lease.ttl / 12
             lease.renew_at = lease.resend_at
+            lease.is_urgent = False
         resend_at = current + min(lease.ttl for lease in due) / 12
         for start in range(0, len(due), self._max_batch):
             start_thread("renewal", self._send, due[start : start + self._max_batch], resend_at)
