@@ -68,6 +68,7 @@ public static class LeaseChecker
                 OvershootLimit most = limit(
                     new RunOutLease(end, next.Grant.Completed, before.Grant.Ttl)
                     {
+                        Owner = before.Grant.Owner,
                         HadWaitTimedOut = next.Grant.Invoked + next.Grant.Wait < next.Grant.Completed,
                     }
                 );
@@ -196,6 +197,9 @@ public static class LeaseChecker
 /// <param name="Ttl">The lease's TTL.</param>
 public sealed record RunOutLease(TimeSpan End, TimeSpan Granted, TimeSpan Ttl)
 {
+    /// <summary>The owner of the expired lease.</summary>
+    public string Owner { get; init; } = "";
+
     /// <summary>Whether the next holder's wait had elapsed before it received the grant.</summary>
     public bool HadWaitTimedOut { get; init; }
 }

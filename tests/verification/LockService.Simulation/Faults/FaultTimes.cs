@@ -20,6 +20,12 @@ internal sealed class FaultTimes
     /// </summary>
     private const int WithdrawalRoundTrips = 2;
 
+    /// <summary>
+    /// The further round trips of a lease with a bound key: a write that fails on the lease's children, their listing, and a read of the
+    /// key. They can follow a write that has lost a race and was retried.
+    /// </summary>
+    private const int BoundKeyRoundTrips = 3;
+
     /// <summary>How long ZooKeeper calls that were in flight at the end of a fault may still take.</summary>
     private static readonly TimeSpan s_settling = TimeSpan.FromSeconds(3);
 
@@ -52,10 +58,16 @@ internal sealed class FaultTimes
     /// shortened by this fraction, and a slow clock expires a lease late.
     /// </param>
     /// <param name="distance">The one-way latency to ZooKeeper.</param>
-    internal Func<RunOutLease, OvershootLimit> Allow(double drift, TimeSpan distance) =>
+    /// <param name="ownersWithBoundKey">The owners that have tried to bind a configuration key to their lease.</param>
+    internal Func<RunOutLease, OvershootLimit> Allow(double drift, TimeSpan distance, IReadOnlySet<string> ownersWithBoundKey) =>
         lease =>
         {
             int roundTrips = RoundTrips + (lease.HadWaitTimedOut ? WithdrawalRoundTrips : 0);
+            if (ownersWithBoundKey.Contains(lease.Owner))
+            {
+                roundTrips += BoundKeyRoundTrips;
+            }
+
             TimeSpan calm = s_calm + (4 * drift * lease.Ttl) + (2 * roundTrips * distance);
             TimeSpan[] ends =
             [

@@ -29,6 +29,7 @@ internal sealed class LeaseWorkload : IWorkload
     private readonly LeaseClient _client;
     private readonly string[] _names;
     private readonly Dictionary<string, FencedStore> _stores;
+    private readonly HashSet<string> _ownersWithBoundKey = [];
     private readonly PermitSetter? _setter;
     private bool _isOver;
 
@@ -95,7 +96,7 @@ internal sealed class LeaseWorkload : IWorkload
         yield return _kind == LeaseKind.Locks
             ? LeaseChecker.Check(
                 _history,
-                faults.Allow(_cluster.Drift, _cluster.Distance),
+                faults.Allow(_cluster.Drift, _cluster.Distance, _ownersWithBoundKey),
                 LockLogChecker.Owners(LogOf("locks"), $"{_cluster.Options.Root}/locks")
             )
             : LeaseChecker.Check(_history, TimeSpan.MaxValue);
@@ -191,6 +192,7 @@ internal sealed class LeaseWorkload : IWorkload
     {
         if (_features.BoundKeys && _random.Next(3) == 0)
         {
+            _ownersWithBoundKey.Add(held.Operation.Owner);
             await _client.BindKeyAsync(held);
         }
 
