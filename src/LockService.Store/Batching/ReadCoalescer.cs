@@ -25,31 +25,20 @@ internal sealed class ReadCoalescer<T>(BackgroundWork background, int maxResourc
         return request.WaitAsync(cancellationToken);
     }
 
-    protected override int CountFitting(IEnumerable<CoalescedRead<T>> waiting)
+    /// <summary>A batch takes all waiting requests, so that those for one resource share a read in whatever order they arrived.</summary>
+    protected override int CountFitting(IEnumerable<CoalescedRead<T>> waiting) => waiting.Count();
+
+    protected override async Task ProcessBatchAsync()
     {
-        HashSet<string> resources = [];
-        int count = 0;
-        foreach (CoalescedRead<T> request in waiting)
+        IEnumerable<CoalescedRead<T>[]> wanted = CurrentBatch
+            .GroupBy(request => request.Resource)
+            .Select(requests => requests.Where(request => !request.Task.IsCanceled).ToArray())
+            .Where(requests => requests.Length > 0);
+        foreach (CoalescedRead<T>[][] resources in wanted.Chunk(maxResources))
         {
-            resources.Add(request.Resource);
-            if (resources.Count > maxResources)
-            {
-                break;
-            }
-
-            count++;
+            await Task.WhenAll(resources.Select(ReadResourceAsync));
         }
-
-        return count;
     }
-
-    protected override Task ProcessBatchAsync() =>
-        Task.WhenAll(
-            CurrentBatch
-                .Where(request => !request.Task.IsCanceled)
-                .GroupBy(request => request.Resource)
-                .Select(requests => ReadResourceAsync([.. requests]))
-        );
 
     protected override void Fail(Exception failure)
     {

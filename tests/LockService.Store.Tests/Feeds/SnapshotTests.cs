@@ -76,8 +76,9 @@ public sealed class SnapshotTests
 
     [Theory]
     [InlineData(1)]
+    [InlineData(200)]
     [InlineData(1_000)]
-    public Task A_thousand_returning_streams_of_queues_all_get_a_snapshot(int queues) =>
+    public Task A_thousand_returning_streams_of_queues_all_get_a_snapshot_and_share_the_reads(int queues) =>
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
@@ -97,6 +98,10 @@ public sealed class SnapshotTests
             IReadOnlyList<QueueEvent>[] snapshots = await Task.WhenAll(streams.Select(stream => stream.ReadAsync(s_hour, default)));
 
             Assert.All(snapshots, snapshot => Assert.NotEqual(0, Assert.Single(snapshot).State!.Ready));
+
+            // The first stream finds the instance idle, and gets a read of its own.
+            int reads = snapshots.Select(snapshot => snapshot[0].State).Distinct(ReferenceEqualityComparer.Instance).Count();
+            Assert.InRange(reads, queues, queues + 1);
         });
 
     [Fact]
