@@ -25,7 +25,7 @@ internal sealed class ReadCoalescer<T>(BackgroundWork background, int maxResourc
         return request.WaitAsync(cancellationToken);
     }
 
-    /// <summary>A batch takes all waiting requests, so that those for one resource share a read in whatever order they arrived.</summary>
+    /// <summary>Takes all waiting requests, so that the requests for one resource share a read even if they were not consecutive.</summary>
     protected override int CountFitting(IEnumerable<CoalescedRead<T>> waiting) => waiting.Count();
 
     protected override async Task ProcessBatchAsync()

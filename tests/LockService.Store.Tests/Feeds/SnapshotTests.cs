@@ -99,7 +99,7 @@ public sealed class SnapshotTests
 
             Assert.All(snapshots, snapshot => Assert.NotEqual(0, Assert.Single(snapshot).State!.Ready));
 
-            // The first stream finds the instance idle, and gets a read of its own.
+            // The first stream's read begins before the other streams arrive, so that read is not shared.
             int reads = snapshots.Select(snapshot => snapshot[0].State).Distinct(ReferenceEqualityComparer.Instance).Count();
             Assert.InRange(reads, queues, queues + 1);
         });

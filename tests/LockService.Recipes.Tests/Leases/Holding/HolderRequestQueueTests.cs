@@ -127,6 +127,20 @@ public sealed class HolderRequestQueueTests
         Assert.False(abandoned.HasBegun);
     }
 
+    [Fact]
+    public async Task Request_that_did_not_wait_is_cancelled_only_when_its_execution_has_ended()
+    {
+        using var giveUp = new CancellationTokenSource();
+        Request abandoned = Send("abandoned", ["a"], "terms", giveUp.Token);
+        Request copy = Send("copy", ["a"]);
+
+        await giveUp.CancelAsync();
+
+        Assert.Equal((false, false), (abandoned.Response.IsCompleted, copy.HasBegun));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(abandoned.FinishAsync);
+        await copy.FinishAsync();
+    }
+
     private Request Send(string name, string[] leases, string? terms = "terms") => Send(name, leases, terms, CancellationToken.None);
 
     private Request Send(string name, string[] leases, string? terms, CancellationToken cancellationToken)

@@ -21,8 +21,8 @@ internal sealed class FaultTimes
     private const int WithdrawalRoundTrips = 2;
 
     /// <summary>
-    /// The further round trips of a lease with a bound key: a write that fails on the lease's children, their listing, and a read of the
-    /// key. They can follow a write that has lost a race and was retried.
+    /// The further round trips to expire a lease with a bound configuration key. The deletion of the lease's znode fails because it has
+    /// children, so the instance lists the children and reads the key. The same expiry can also need the retry in <see cref="RoundTrips"/>.
     /// </summary>
     private const int BoundKeyRoundTrips = 3;
 

@@ -92,7 +92,7 @@ class LeaseState:
         self.resend_at = 0.0
         """When the last renewal is resent, or 0 if it has succeeded."""
         self.is_urgent = False
-        """Whether an extra renewal is due at once. The success of an earlier renewal does not replace it."""
+        """Whether an extra renewal is due at once. The success of an earlier renewal does not clear this flag."""
         self.is_in_use = False
         """Whether renewals have begun. A grant that the client discards before that is no loss to the application."""
         self.is_released = False
