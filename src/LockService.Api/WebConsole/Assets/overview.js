@@ -1,7 +1,7 @@
 // The start page. It gives a verdict only on the service. About applications it shows facts, because it cannot know how long a job
 // should take.
 
-import { isProblem, read } from "./api.js";
+import { isProblem, readPage } from "./api.js";
 import { backlogs } from "./backlogs.js";
 import { contention } from "./contention.js";
 import { h } from "./dom.js";
@@ -75,7 +75,7 @@ function firstPage(path, page) {
   page.poll(5000, async () => {
     if (performance.now() < dueAt) return;
     try {
-      const { items, next } = /** @type {ListReply<unknown>} */ (await read(path, { limit: pageSize }, page.signal));
+      const { items, next } = /** @type {ListReply<unknown>} */ (await readPage(path, { limit: pageSize }, page.signal));
       first.items = items;
       first.isPartial = Boolean(next);
       dueAt = performance.now() + (60_000 * items.length) / pageSize;

@@ -1,6 +1,6 @@
 // The loaded items of a list. The API returns them sorted by name, in pages.
 
-import { ProblemError, read } from "./api.js";
+import { ProblemError, readPage } from "./api.js";
 
 /** @import { ListReply, Named, Timed } from "../types.js" */
 
@@ -100,7 +100,7 @@ export class Rows {
    */
   async #get(after, limit) {
     const query = { prefix: this.prefix, delimiter: this.delimiter, after, limit };
-    const page = /** @type {ListReply<Timed<Item>> | null} */ (await read(this.path, query, this.signal));
+    const page = /** @type {ListReply<Timed<Item>> | null} */ (await readPage(this.path, query, this.signal));
     if (!page) throw new ProblemError(404, { detail: `GET /v1/${this.path} returned 404. The feature may be disabled.` }, new Headers());
     page.prefixes?.forEach((prefix) => this.prefixes.add(prefix));
     page.items.forEach((item) => {

@@ -1,5 +1,8 @@
+using System.Collections.Specialized;
+using System.Globalization;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using System.Web;
 using LockService.Integration.Tests.Deploy;
 using LockService.Testing;
 using Microsoft.Playwright;
@@ -127,6 +130,34 @@ public sealed partial class OverviewTests(ConsoleFixture fixture)
             .ToHaveTextAsync(["zz-old-6", "zz-old-5", "zz-old-4", "zz-old-3", "zz-old-1", "zz-old-0"]);
         await window.SeeAsync("no ack for 13 min");
         await window.SeeAsync("The service is healthy");
+    }
+
+    [Fact]
+    public async Task First_1000_queues_are_shown_although_a_request_for_more_than_25_would_time_out()
+    {
+        await using ConsoleWindow window = await fixture.OpenAsync("counters", fixture.Ada);
+        await window.Page.RouteAsync("**/v1/queues?*", route =>
+        {
+            NameValueCollection query = HttpUtility.ParseQueryString(new Uri(route.Request.Url).Query);
+            int after = int.Parse(query["after"] ?? "0", CultureInfo.InvariantCulture);
+            int limit = int.Parse(query["limit"]!, CultureInfo.InvariantCulture);
+            var items = Enumerable
+                .Range(after + 1, limit)
+                .Select(i => new
+                {
+                    name = $"{i}",
+                    oldestAgeMs = i,
+                    ready = 1,
+                    leased = 0,
+                    delayed = 0,
+                });
+            return route.FulfillAsync(new() { Status = limit > 25 ? 503 : 200, Json = new { items, next = $"{after + limit}" } });
+        });
+
+        await window.GoAsync("");
+
+        await Assertions.Expect(Panel(window, "Oldest backlogs").Locator("li a")).ToHaveTextAsync(["1000", "999", "998", "997"]);
+        await window.SeeAsync("996 more queues");
     }
 
     [Fact]
