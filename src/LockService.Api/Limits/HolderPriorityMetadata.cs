@@ -1,10 +1,11 @@
 using LockService.Api.Connections;
+using LockService.Store.Requests;
 
 namespace LockService.Api.Limits;
 
 /// <summary>
-/// Marks an endpoint that only renews or releases existing leases. Such requests bypass the connection limits and load shedding, because
-/// rejecting a renewal would cost the client its lease.
+/// Marks an endpoint that only renews or releases existing leases. Such requests bypass the connection limits and load shedding, and
+/// their reads bypass other reads (<see cref="HolderPriority"/>), because a rejected or late renewal would cost the client its lease.
 /// </summary>
 internal sealed record HolderPriorityMetadata;
 
@@ -12,7 +13,16 @@ internal sealed record HolderPriorityMetadata;
 internal static class HolderPriorityExtensions
 {
     internal static RouteHandlerBuilder WithHolderPriority(this RouteHandlerBuilder endpoint) =>
-        endpoint.WithMetadata(new HolderPriorityMetadata()).AddEndpointFilter(ProtectConnectionAsync);
+        endpoint
+            .WithMetadata(new HolderPriorityMetadata())
+            .AddEndpointFilter(PrioritizeReadsAsync)
+            .AddEndpointFilter(ProtectConnectionAsync);
+
+    private static async ValueTask<object?> PrioritizeReadsAsync(EndpointFilterInvocationContext call, EndpointFilterDelegate next)
+    {
+        HolderPriority.Applies = true;
+        return await next(call);
+    }
 
     /// <summary>
     /// Keeps a flood of new connections from evicting the request's connection. A filter runs after the body has arrived and before the

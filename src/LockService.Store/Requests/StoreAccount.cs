@@ -6,8 +6,8 @@ namespace LockService.Store.Requests;
 
 /// <summary>
 /// Identifies who is charged for the data that the current request stores. An account is a principal or a client address, and may use only
-/// a percentage of the storage quota. The value flows with the async context, like <see cref="System.Diagnostics.Activity.Current"/>, so
-/// that recipes need not pass it down to the write.
+/// a percentage of the storage quota, and a part of each read queue. The value flows with the async context, like
+/// <see cref="System.Diagnostics.Activity.Current"/>, so that recipes need not pass it down to the write.
 /// </summary>
 /// <remarks>
 /// Code that serves several requests in one write, or writes on behalf of an earlier request, cannot use the ambient value. It captures or

@@ -1,0 +1,170 @@
+using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
+using LockService.Store;
+using LockService.Store.Reads;
+using LockService.Store.Requests;
+using LockService.Store.Sessions;
+using Xunit;
+using static LockService.Recipes.Tests.Leases.LockRequests;
+
+namespace LockService.Recipes.Tests;
+
+/// <summary>Counts the round trips that a request takes while other reads fill the queues of <see cref="BatchedReads"/>.</summary>
+public sealed class ReadIsolationTests
+{
+    private static readonly TimeSpan s_roundTrip = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>
+    /// The leases were granted by another instance, so each request has to read. An extension reads three times, and needs two attempts
+    /// because the instance does not know the queue's directories yet.
+    /// </summary>
+    [Theory]
+    [InlineData("renew", 2)]
+    [InlineData("renew in bulk", 2)]
+    [InlineData("extend", 8)]
+    public Task Holder_does_not_wait_behind_other_reads(string kind, int roundTrips) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance[] instances = await StartAsync(cluster);
+            string lease = await AcquireAsync(instances[0]);
+            string delivery = await DequeueAsync(instances[0]);
+            CoordinationInstance busy = instances[1];
+            Task backlog = Task.WhenAll(Enumerable.Range(0, 30).Select(_ => ReadFullBatchAsync(busy)));
+
+            int taken = await CountRoundTripsAsync(cluster, () => AsHolderAsync("holder", RenewAsync));
+
+            Assert.Equal(roundTrips, taken);
+            await backlog;
+
+            async Task RenewAsync()
+            {
+                switch (kind)
+                {
+                    case "renew":
+                        Assert.NotNull(await busy.Locks.RenewAsync("l", lease, null, default));
+                        break;
+                    case "renew in bulk":
+                        Assert.Single((await busy.BulkLeases.RenewAsync([lease], null, default)).Renewed);
+                        break;
+                    default:
+                        Assert.Empty(await busy.Queues.ExtendAsync("q", [delivery], null, default));
+                        break;
+                }
+            }
+        });
+
+    /// <summary>The flood needs at least 30 round trips, and an account's share of the queue at most 6.</summary>
+    [Theory]
+    [InlineData("renew in bulk")]
+    [InlineData("release in bulk")]
+    [InlineData("extend")]
+    [InlineData("ack")]
+    [InlineData("nack")]
+    public Task Flood_of_invented_lease_ids_delays_another_account_only_by_its_share(string kind) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = (await StartAsync(cluster))[0];
+            string lease = await AcquireAsync(instance);
+            DeliveryId delivery = DeliveryId.Parse(await DequeueAsync(instance))!.Value;
+            Task flood = Task.WhenAll(Enumerable.Range(0, 80).Select(request => AsHolderAsync("flooder", () => SendAsync(request))));
+            await cluster.PassAsync(5 * s_roundTrip);
+
+            int taken = await CountRoundTripsAsync(cluster, () =>
+                AsHolderAsync("holder", () => instance.BulkLeases.RenewAsync([lease], null, default))
+            );
+
+            Assert.InRange(taken, 2, 8);
+            Assert.False(flood.IsCompleted);
+            await flood;
+
+            Task SendAsync(int request)
+            {
+                int[] numbers = [.. Enumerable.Range(100 * request, 100)];
+                string[] leases = [.. numbers.Select(number => $"l{number:D22}.x")];
+                string[] deliveries = [.. numbers.Select(number => (delivery with { Secret = $"{number:x32}" }).ToLeaseId())];
+                return kind switch
+                {
+                    "renew in bulk" => instance.BulkLeases.RenewAsync(leases, null, default),
+                    "release in bulk" => instance.BulkLeases.ReleaseAsync(leases),
+                    "extend" => instance.Queues.ExtendAsync("q", deliveries, null, default),
+                    "ack" => instance.Queues.AckAsync("q", deliveries, default),
+                    _ => instance.Queues.NackAsync("q", deliveries, TimeSpan.Zero, default),
+                };
+            }
+        });
+
+    [Fact]
+    public Task Ordinary_reads_of_one_account_delay_another_account_only_by_their_share() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = (await StartAsync(cluster))[0];
+            StoreAccount.Current = "flooder";
+            Task flood = Task.WhenAll(Enumerable.Range(0, 30).Select(_ => ReadFullBatchAsync(instance)));
+
+            StoreAccount.Current = "other";
+            Assert.Equal(5, await CountRoundTripsAsync(cluster, () => ReadFullBatchAsync(instance)));
+
+            // The share leaves the queue no idle time.
+            Assert.Equal(26, await CountRoundTripsAsync(cluster, () => flood));
+        });
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("impatient")]
+    public Task Cancelled_reads_are_not_sent_and_return_their_share(string? account) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = (await StartAsync(cluster))[0];
+            StoreAccount.Current = account;
+            using var giveUp = new CancellationTokenSource();
+            Task abandoned = Task.WhenAll(Enumerable.Range(0, 30).Select(_ => ReadFullBatchAsync(instance, giveUp.Token)));
+
+            await giveUp.CancelAsync();
+
+            // The first read is already in flight.
+            Assert.Equal(2, await CountRoundTripsAsync(cluster, () => ReadFullBatchAsync(instance)));
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => abandoned);
+        });
+
+    private static async Task<CoordinationInstance[]> StartAsync(VirtualCluster cluster)
+    {
+        CoordinationInstance[] instances = cluster.StartDistant(count: 2, s_roundTrip.TotalMilliseconds / 2);
+        await cluster.PassAsync(TimeSpan.FromSeconds(3));
+
+        // A pipeline's first write creates its sequence znode.
+        await Task.WhenAll(instances.Select(instance => instance.Counters.IncrementAsync("c", new(), default)));
+        return instances;
+    }
+
+    private static async Task<string> AcquireAsync(CoordinationInstance instance) =>
+        (await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", s_try, default))).LeaseId;
+
+    private static async Task<string> DequeueAsync(CoordinationInstance instance)
+    {
+        await instance.Queues.EnqueueAsync("q", [new NewMessage("{}"u8.ToArray())], null, default);
+        return Assert.Single(await instance.Queues.DequeueAsync("q", 1, s_try.Ttl, s_try.Ttl, null, default)).LeaseId;
+    }
+
+    /// <summary>Sets the ambient state that the API gives a renewal or release.</summary>
+    private static async Task AsHolderAsync(string account, Func<Task> request)
+    {
+        StoreAccount.Current = account;
+        HolderPriority.Applies = true;
+        await request();
+    }
+
+    private static Task ReadFullBatchAsync(CoordinationInstance instance, CancellationToken cancellationToken = default)
+    {
+        string[] paths = [.. Enumerable.Repeat("/missing", 256)];
+        return instance.Get<BatchedReads>().GetDataAsync(instance.Get<SessionManager>().Current, paths, latest: false, cancellationToken);
+    }
+
+    private static async Task<int> CountRoundTripsAsync(VirtualCluster cluster, Func<Task> request)
+    {
+        TimeSpan start = cluster.Now;
+        await request();
+        return (int)Math.Round((cluster.Now - start) / s_roundTrip);
+    }
+}
