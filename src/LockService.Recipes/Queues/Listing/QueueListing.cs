@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using LockService.Recipes.Queues.Expiry;
 using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
@@ -6,6 +7,7 @@ using LockService.Store.Background;
 using LockService.Store.Instances;
 using LockService.Store.Reads;
 using LockService.Store.Requests;
+using LockService.Store.Sessions;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Queues.Listing;
@@ -19,7 +21,8 @@ internal sealed class QueueListing(
     QueueStore store,
     DirectoryIndexes indexes,
     UnreadableDataLogger unreadable,
-    SharedClock sharedClock
+    SharedClock sharedClock,
+    TimeProvider clock
 )
 {
     /// <summary>
@@ -28,6 +31,9 @@ internal sealed class QueueListing(
     /// </summary>
     private const int MaxSearchedSegments = 8;
     private const int MaxSearchedMessages = 16;
+
+    /// <summary>The number of queues that a sweep reads at a time. A queue with ten priorities takes about 250 operations.</summary>
+    private const int SweptAtOnce = 16;
 
     /// <summary>Reads one queue after a sync.</summary>
     /// <returns>Null if the queue does not exist.</returns>
@@ -61,11 +67,27 @@ internal sealed class QueueListing(
             cancellationToken
         );
 
-    /// <summary>Reads one queue of a page. A damaged queue is reported and left out, so that it does not fail the whole list.</summary>
+    /// <summary>Reads all queues for a sweep, a few at a time and without a sync.</summary>
+    /// <remarks>Each step has a long deadline, because no client waits for it, and a sweep starts again after a timeout.</remarks>
+    internal async IAsyncEnumerable<IEnumerable<QueueState>> ReadAllAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        IReadOnlyList<string> nodes = await store.GetNamesAsync(QueueTree.Pointers(store.Root), cancellationToken);
+        foreach (string[] names in nodes.Select(ResourceName.OfNode).Where(ResourceName.IsValid).Chunk(SweptAtOnce))
+        {
+            QueueState?[] queues = await store.ReadAsync(
+                (client, token) => Task.WhenAll(names.Select(name => ReadOrReportAsync(client, name, page: null, token))),
+                Deadline.After(SessionManager.LargeReplyTimeout, clock),
+                cancellationToken
+            );
+            yield return queues.OfType<QueueState>();
+        }
+    }
+
+    /// <summary>Reads one of many queues. A damaged queue is reported and left out, so that it does not fail the whole list.</summary>
     private async Task<QueueState?> ReadOrReportAsync(
         ZooKeeperClient client,
         string name,
-        PageRequest page,
+        PageRequest? page,
         CancellationToken cancellationToken
     )
     {
@@ -76,7 +98,7 @@ internal sealed class QueueListing(
         catch (UnreadableDataException e) when (e.Znode is not null)
         {
             unreadable.Report(e.Znode, e.Message);
-            page.AddUnreadable(name, e.Message);
+            page?.AddUnreadable(name, e.Message);
             return null;
         }
     }

@@ -32,6 +32,12 @@ internal sealed class QueueStore(
     internal Task<T> ReadAsync<T>(Func<ZooKeeperClient, CancellationToken, Task<T>> read, CancellationToken cancellationToken) =>
         store.RunWithRetriesAsync(read, cancellationToken);
 
+    internal Task<T> ReadAsync<T>(
+        Func<ZooKeeperClient, CancellationToken, Task<T>> read,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    ) => store.RunWithRetriesAsync(read, deadline, cancellationToken);
+
     internal Task<T> ReadAsync<T>(QueueTree tree, Func<QueueReader, CancellationToken, Task<T>> read, Deadline deadline) =>
         store.RunWithRetriesAsync((client, token) => read(ReaderOf(client, tree), token), deadline);
 
