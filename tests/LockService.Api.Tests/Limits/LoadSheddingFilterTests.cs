@@ -3,6 +3,7 @@ using System.Text;
 using LockService.Api.Limits;
 using LockService.Api.Limits.Limiters;
 using LockService.Recipes;
+using LockService.Store.Commit;
 using LockService.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
@@ -34,6 +35,30 @@ public sealed class LoadSheddingFilterTests
         (await caller.GetAsync("/readyz")).Expect(200);
         slots[0].Dispose();
         Assert.Equal(1, (await caller.PostAsync("/v1/counters/hits/increment")).Expect(200).Number("value"));
+    }
+
+    [Fact]
+    public async Task Request_needs_eight_slots_while_its_clients_writes_are_slow_and_conflict()
+    {
+        await using var store = new InMemoryTestServer();
+        using var link = new Link(store.Port);
+        await using InProcessService service = await StartAsync($"127.0.0.1:{link.Port}", TimeSpan.Zero);
+        await service.ReadyAsync();
+        FairLimiterSlot[] slots = await OccupyAsync(service, LoadSheddingFilter.Slots - 7);
+        (await service.Caller.GetAsync("/v1/locks/report")).Expect(200);
+        CommitPipelines pipelines = service.Services.GetRequiredService<CoordinationInstance>().Get<CommitPipelines>();
+        link.Delay(TimeSpan.FromMilliseconds(110), ProxyDirections.ToClient);
+
+        for (int i = 0; i < 3; i++)
+        {
+            await pipelines.CommitAsync(new AtomicWrite($"/{i}").Check("/", version: 17), default);
+        }
+
+        // The pipeline can report its last conflict to the writer before it records it.
+        await Eventually.TrueAsync("the writes are congested", () => pipelines.IsCongestedByCurrentAccount);
+        (await service.Caller.GetAsync("/v1/locks/report")).ExpectProblem(429, "overloaded");
+        slots[0].Dispose();
+        (await service.Caller.GetAsync("/v1/locks/report")).Expect(200);
     }
 
     [Fact]
