@@ -11,21 +11,23 @@ internal sealed record BenchmarkOptions
         Usage: dotnet run -c Release --project benchmarks/LockService.Benchmarks -- COMMAND [OPTION VALUE]...
 
         Commands:
-          all         The five sections below, in about 30 minutes
+          all         The six sections below, in about 35 minutes
           deployed    Three instances with idempotency keys and network delays, beside etcd and PostgreSQL
           embedded    The default installation: one instance with the embedded store, beside one etcd member
           startup     The time from start to full speed, CPU and memory use, and an instance with a quarter of a CPU. Needs root
           surge       Whether holders keep their leases when 8,000 clients arrive at new instances, beside etcd
+          backlog     How soon the rate of 7,500 callers on 1,000 locks recovers from an outage of ZooKeeper
           failover    How long clients are stopped while an instance or a server is frozen, slow or cut off, beside etcd
 
         Options:
           --page FILE            The Markdown page whose tables are rewritten (none)
-          --against EXECUTABLE   deployed, embedded, startup: alternate with this build. Its figures are not written to --page (none)
-          --rows A,B             deployed, embedded, surge, failover: only these rows. An unknown name prints the list (all rows)
+          --against EXECUTABLE   deployed, embedded, startup, backlog: alternate with this build. Its figures are not written to --page (none)
+          --rows A,B             deployed, embedded, surge, backlog, failover: only these rows. An unknown name prints the list (all rows)
           --warm-up S            deployed, startup: the warm-up of ZooKeeper's JIT compilers, in seconds (120)
           --rounds N             deployed, embedded, startup: the number of rounds. failover: the trials with a frozen leader (3)
           --seconds S            deployed, embedded: the length of a round (2)
-          --load-seconds S       startup: the time until full speed is measured, and under the CPU limit (60). surge: its length (30)
+          --load-seconds S       startup: the time until full speed is measured, and under the CPU limit (60). surge: its length (30).
+                                 backlog: the time after the outage (40)
         """;
 
     internal string? Page { get; private init; }

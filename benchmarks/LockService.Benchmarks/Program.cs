@@ -1,4 +1,5 @@
 using LockService.Benchmarks;
+using LockService.Benchmarks.Backlog;
 using LockService.Benchmarks.Deployed;
 using LockService.Benchmarks.Embedded;
 using LockService.Benchmarks.Failover;
@@ -21,16 +22,17 @@ try
     run = args.FirstOrDefault() switch
     {
         "all" or "startup" when options.Rows.Count > 0 => throw new ArgumentException(
-            "--rows needs deployed, embedded, surge or failover."
+            "--rows needs deployed, embedded, surge, backlog or failover."
         ),
         "surge" or "failover" when options.Against is not null => throw new ArgumentException(
-            "--against needs all, deployed, embedded or startup."
+            "--against needs all, deployed, embedded, startup or backlog."
         ),
         "all" => () => RunAllAsync(options),
         "deployed" => OnNewEnsemble(new DeployedSection(options).RunAsync),
         "embedded" => new EmbeddedSection(options).RunAsync,
         "startup" => OnNewEnsemble(ensemble => new StartupSection(options, ensemble).RunAsync(options.WarmUp)),
         "surge" => new SurgeSection(options).RunAsync,
+        "backlog" => new BacklogSection(options).RunAsync,
         "failover" => new FailoverSection(options).RunAsync,
         var command => throw new ArgumentException($"Unknown command '{command}'."),
     };
@@ -56,6 +58,7 @@ static async Task RunAllAsync(BenchmarkOptions options)
 
     await new EmbeddedSection(options).RunAsync();
     await new SurgeSection(options).RunAsync();
+    await new BacklogSection(options).RunAsync();
     await new FailoverSection(options).RunAsync();
 }
 
