@@ -82,6 +82,20 @@ internal static class AccessSetup
         app.Use(app.Services.GetRequiredService<CredentialLifetimeMiddleware>().InvokeAsync);
     }
 
+    /// <summary>The scheme that handles the request; null for API keys. A JSON Web Token has two dots, an API key has one.</summary>
+    internal static string? SchemeOf(HttpContext context)
+    {
+        AccessOptions options = OptionsOf(context.RequestServices);
+        ReadOnlySpan<char> credential = KeyAuthenticationHandler.CredentialOf(context);
+        if (credential.IsEmpty)
+        {
+            bool hasCertificate = options.ClientAuthorityFile is not null && context.Connection.ClientCertificate is not null;
+            return hasCertificate ? CertificateAuthenticationHandler.SchemeName : null;
+        }
+
+        return options.AcceptsTokens && credential.Count('.') == 2 ? TokenAuthenticationHandler.SchemeName : null;
+    }
+
     private static AccessOptions OptionsOf(IServiceProvider services) => services.GetRequiredService<IOptions<AccessOptions>>().Value;
 
     /// <summary>
@@ -96,19 +110,5 @@ internal static class AccessSetup
 
         context.User = credential.User;
         return true;
-    }
-
-    /// <summary>The scheme that handles the request; null for API keys. A JSON Web Token has two dots, an API key has one.</summary>
-    private static string? SchemeOf(HttpContext context)
-    {
-        AccessOptions options = OptionsOf(context.RequestServices);
-        ReadOnlySpan<char> credential = KeyAuthenticationHandler.CredentialOf(context);
-        if (credential.IsEmpty)
-        {
-            bool hasCertificate = options.ClientAuthorityFile is not null && context.Connection.ClientCertificate is not null;
-            return hasCertificate ? CertificateAuthenticationHandler.SchemeName : null;
-        }
-
-        return options.AcceptsTokens && credential.Count('.') == 2 ? TokenAuthenticationHandler.SchemeName : null;
     }
 }

@@ -222,6 +222,83 @@ public sealed class CertificateAuthenticationHandlerTests : IAsyncLifetime
         await events.EndsAsync();
     }
 
+    [Theory]
+    [InlineData("expired", 401, "1.1")]
+    [InlineData("expired", 401, "2.0")]
+    [InlineData("authority replaced", 401, "1.1")]
+    [InlineData("principal removed", 401, "1.1")]
+    [InlineData("permission removed", 403, "1.1")]
+    public async Task Rejection_closes_the_connection_so_that_the_client_presents_its_next_certificate(string why, int status, string http)
+    {
+        using var nextAuthority = new CertificateAuthority();
+        using X509Certificate2 first = _authority.IssueClient("ada", TimeSpan.FromMinutes(10));
+        using X509Certificate2 second = why switch
+        {
+            "expired" => _authority.IssueClient("ada"),
+            "authority replaced" => nextAuthority.IssueClient("ada"),
+            _ => _authority.IssueClient("bob"),
+        };
+        X509Certificate2 current = first;
+        using HttpClient client = ClientWithCurrent(() => current);
+        client.DefaultRequestVersion = Version.Parse(http);
+        Assert.Equal(200, await ReadLockAsync());
+
+        current = second;
+        switch (why)
+        {
+            case "expired":
+                _clocks.Credentials.SetUtcNow(first.NotAfter.ToUniversalTime());
+                break;
+            case "authority replaced":
+                await File.WriteAllTextAsync(PathOf("authority.crt"), nextAuthority.Certificate.ExportCertificatePem());
+                break;
+            case "principal removed":
+                Say("first", ("bob", "use locks/ada.*"));
+                break;
+            default:
+                Say("first", ("ada", "use locks/other"), ("bob", "use locks/ada.*"));
+                break;
+        }
+
+        _clocks.ReloadFiles();
+
+        await Eventually.TrueAsync("the first certificate is rejected", async () => await ReadLockAsync() == status);
+        await Eventually.TrueAsync("the second certificate is accepted", async () => await ReadLockAsync() == 200);
+
+        async Task<int> ReadLockAsync()
+        {
+            try
+            {
+                using HttpResponseMessage response = await client.GetAsync("/v1/locks/ada.1");
+                return (int)response.StatusCode;
+            }
+            catch (HttpRequestException) when (http == "2.0")
+            {
+                // GOAWAY is not part of the response, so the next request can race with the closing of the connection.
+                return 0;
+            }
+        }
+    }
+
+    /// <summary>A gateway shares its connections, so one of its clients could otherwise make all the others wait for handshakes.</summary>
+    [Fact]
+    public async Task Response_that_is_not_a_rejection_of_the_certificate_leaves_the_connection_open()
+    {
+        using X509Certificate2 ada = _authority.IssueClient("ada");
+        using HttpClient hers = ClientWith(ada);
+        using HttpClient anonymous = ClientWith(null);
+
+        Response[] responses =
+        [
+            (await new Caller(hers).GetAsync("/v1/locks/ada.1")).Expect(200),
+            (await new Caller(hers).GetAsync("/v1/unknown")).Expect(404),
+            (await new Caller(hers).GetAsync("/v1/locks/ada.1", ("Authorization", "Bearer wrong"))).Expect(401),
+            (await new Caller(anonymous).GetAsync("/v1/locks/ada.1")).Expect(401),
+        ];
+
+        Assert.All(responses, response => Assert.DoesNotContain("Connection", response.Headers.Keys));
+    }
+
     [Fact]
     public async Task Certificate_with_a_non_ASCII_DNS_name_and_no_principal_gets_401()
     {
@@ -283,6 +360,21 @@ public sealed class CertificateAuthenticationHandlerTests : IAsyncLifetime
 
         return new HttpClient(handler) { BaseAddress = _address };
     }
+
+    private HttpClient ClientWithCurrent(Func<X509Certificate2> certificate) =>
+        new(
+            new SocketsHttpHandler
+            {
+                SslOptions =
+                {
+                    CertificateChainPolicy = _authority.Trust(),
+                    LocalCertificateSelectionCallback = (_, _, _, _, _) => certificate(),
+                },
+            }
+        )
+        {
+            BaseAddress = _address,
+        };
 
     private HttpClient ClientWithChain(SslStreamCertificateContext chain) =>
         new(new SocketsHttpHandler { SslOptions = { CertificateChainPolicy = _authority.Trust(), ClientCertificateContext = chain } })
