@@ -18,7 +18,7 @@ internal sealed class GroupWatches(
 )
 {
     /// <summary>Without this, every join would cause one full read of the group for each member that is long-polling it.</summary>
-    private readonly ReadCoalescer<GroupState> _reads = new(background, maxResources: int.MaxValue);
+    private readonly ReadCoalescer<GroupState> _reads = new(background);
 
     /// <inheritdoc cref="GroupRecipe.GetAsync"/>
     internal Task<GroupState> GetAsync(LeaseResource group, GroupCondition condition, CancellationToken cancellationToken)

@@ -8,9 +8,7 @@ namespace LockService.Store.Batching;
 /// linearizable, because it starts after all its requests have arrived.
 /// </summary>
 /// <param name="background">Runs the reads.</param>
-/// <param name="maxResources">The number of different resources that are read at a time.</param>
-internal sealed class ReadCoalescer<T>(BackgroundWork background, int maxResources)
-    : BatchingQueue<CoalescedRead<T>>(background, MaxWaiting)
+internal sealed class ReadCoalescer<T>(BackgroundWork background) : BatchingQueue<CoalescedRead<T>>(background, MaxWaiting)
 {
     private const int MaxWaiting = 20_000;
 
@@ -28,17 +26,13 @@ internal sealed class ReadCoalescer<T>(BackgroundWork background, int maxResourc
     /// <summary>Takes all waiting requests, so that the requests for one resource share a read even if they were not consecutive.</summary>
     protected override int CountFitting(IEnumerable<CoalescedRead<T>> waiting) => waiting.Count();
 
-    protected override async Task ProcessBatchAsync()
-    {
-        IEnumerable<CoalescedRead<T>[]> wanted = CurrentBatch
-            .GroupBy(request => request.Resource)
-            .Select(requests => requests.Where(request => !request.Task.IsCanceled).ToArray())
-            .Where(requests => requests.Length > 0);
-        foreach (CoalescedRead<T>[][] resources in wanted.Chunk(maxResources))
-        {
-            await Task.WhenAll(resources.Select(ReadResourceAsync));
-        }
-    }
+    protected override Task ProcessBatchAsync() =>
+        Task.WhenAll(
+            CurrentBatch
+                .Where(request => !request.Task.IsCanceled)
+                .GroupBy(request => request.Resource)
+                .Select(requests => ReadResourceAsync([.. requests]))
+        );
 
     protected override void Fail(Exception failure)
     {

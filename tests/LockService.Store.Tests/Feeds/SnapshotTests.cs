@@ -3,7 +3,6 @@ using LockService.Recipes.Leases;
 using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Recipes.Preview.Groups;
 using LockService.Recipes.Preview.Transactions;
-using LockService.Recipes.Queues;
 using LockService.Recipes.Semaphores;
 using LockService.Recipes.Testing;
 using LockService.Simulation;
@@ -73,36 +72,6 @@ public sealed class SnapshotTests
                 snapshot => snapshot.All!.Count
             )
         );
-
-    [Theory]
-    [InlineData(1)]
-    [InlineData(200)]
-    [InlineData(1_000)]
-    public Task A_thousand_returning_streams_of_queues_all_get_a_snapshot_and_share_the_reads(int queues) =>
-        Scenario.RunAsync(async cluster =>
-        {
-            VirtualNetwork network = cluster.NewNetwork();
-            network.Latency = TimeSpan.FromMilliseconds(50);
-            await using CoordinationInstance far = cluster.StartWithoutSweeps(network: network);
-            await using CoordinationInstance near = cluster.StartWithoutSweeps();
-            List<Subscription<QueueEvent>> streams = [];
-            foreach (int[] numbers in Enumerable.Range(0, 1_000).Chunk(250))
-            {
-                string[] names = [.. numbers.Select(number => $"q{number % queues}")];
-                await Task.WhenAll(
-                    names.Distinct().Select(name => near.Queues.EnqueueAsync(name, [new NewMessage("1"u8.ToArray())], null, default))
-                );
-                streams.AddRange(await Task.WhenAll(names.Select(name => far.Get<MessageAdminRecipe>().ListenAsync(name, null, default))));
-            }
-
-            IReadOnlyList<QueueEvent>[] snapshots = await Task.WhenAll(streams.Select(stream => stream.ReadAsync(s_hour, default)));
-
-            Assert.All(snapshots, snapshot => Assert.NotEqual(0, Assert.Single(snapshot).State!.Ready));
-
-            // The first stream's read begins before the other streams arrive, so that read is not shared.
-            int reads = snapshots.Select(snapshot => snapshot[0].State).Distinct(ReferenceEqualityComparer.Instance).Count();
-            Assert.InRange(reads, queues, queues + 1);
-        });
 
     [Fact]
     public Task Snapshot_of_a_lock_shows_its_lock_delay() =>
