@@ -6,7 +6,7 @@ using LockService.Store.Background;
 
 namespace LockService.Recipes.Leases.Waiting;
 
-/// <summary>Keeps a waiter from being blocked forever by leases and waiters whose instance has died.</summary>
+/// <summary>Keeps a request from being blocked forever by leases and waiters whose instance has died.</summary>
 internal sealed class BlockerTracker(
     LeaseStore leaseStore,
     LeaseZnodeReader znodes,
@@ -17,6 +17,19 @@ internal sealed class BlockerTracker(
 )
 {
     internal static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(10);
+
+    /// <summary>The number of untracked leases that one rejection reads. It keeps a rejection cheap if there are thousands of holders.</summary>
+    private const int MaxReadPerRejection = 100;
+
+    /// <summary>
+    /// Tracks the expiry of the leases that block a request which does not wait, in case their instance has died. The client's next
+    /// attempt continues with further leases, and reads nothing once all are tracked.
+    /// </summary>
+    internal Task TrackAfterRejectionAsync(IEnumerable<string> leases, CancellationToken cancellationToken)
+    {
+        IEnumerable<string> untracked = leases.Where(lease => !expiryTable.IsTracked(lease));
+        return znodes.StartTrackingAsync(untracked.Take(MaxReadPerRejection), repairsMissing: false, cancellationToken);
+    }
 
     /// <summary>
     /// Tracks the expiry of the leases that block the waiter, in case the instance that tracks them dies. For each resource, only one of
@@ -41,7 +54,7 @@ internal sealed class BlockerTracker(
         }
 
         IEnumerable<string> leases = mailbox.Request.Resource.HolderPaths(document);
-        await znodes.StartTrackingAsync(leases.Take(LeaseDocument.MaxGrants), repairsMissing: known is null, CancellationToken.None);
+        await znodes.StartTrackingAsync(leases, repairsMissing: known is null, CancellationToken.None);
         foreach (string lease in leases)
         {
             expiryTable.Prioritize(lease);

@@ -107,7 +107,7 @@ public sealed class RejectionBuilderTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task Rejection_reads_10_live_holders_and_counts_the_others(bool hasKey) =>
+    public Task Later_rejection_reads_10_live_holders_and_counts_the_others(bool hasKey) =>
         Scenario.RunAsync(async cluster =>
         {
             const int leaseBytes = 4_000;
@@ -132,6 +132,9 @@ public sealed class RejectionBuilderTests
             }
 
             await cluster.PassAsync(TimeSpan.FromSeconds(3));
+
+            // The first rejection reads the other leases too, to track their expiry.
+            Assert.IsType<AcquireResult.Held>(await rejecting.Locks.AcquireAsync("l", s_other, default));
             long bytes = network.BytesReceived;
 
             var held = Assert.IsType<AcquireResult.Held>(await rejecting.Locks.AcquireAsync("l", hasKey ? Keyed("k") : s_other, default));

@@ -1,0 +1,77 @@
+using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Leases.Waiting;
+using LockService.Recipes.Semaphores;
+using LockService.Recipes.Testing;
+using LockService.Simulation.Scenarios;
+using Xunit;
+
+namespace LockService.Recipes.Tests.Leases.Waiting;
+
+/// <summary>
+/// Tests that <see cref="BlockerTracker"/> finds the leases of a stopped instance behind many live holders. No instance sweeps, so nothing
+/// else would expire those leases.
+/// </summary>
+public sealed class BlockerTrackerTests
+{
+    private static readonly TimeSpan s_shortTtl = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_longTtl = TimeSpan.FromHours(1);
+
+    [Theory]
+    [InlineData(10, 0)]
+    [InlineData(250, 0)]
+    [InlineData(250, 3_000)]
+    public Task Client_gets_the_permit_of_a_dead_holder_behind_live_ones_after_its_TTL(int liveHolders, int waitMs) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            var live = new PermitOptions
+            {
+                Owner = "live",
+                Limit = liveHolders + 1,
+                Ttl = s_longTtl,
+            };
+            await using (CoordinationInstance stopped = cluster.StartWithoutSweeps())
+            {
+                PermitResult[] results = await Task.WhenAll(
+                    Enumerable.Range(0, liveHolders).Select(_ => stopped.Semaphores.AcquireAsync("s", live, default))
+                );
+                Assert.All(results, result => Assert.IsType<PermitResult.Granted>(result));
+                Assert.IsType<PermitResult.Granted>(await stopped.Semaphores.AcquireAsync("s", live with { Ttl = s_shortTtl }, default));
+            }
+
+            await using CoordinationInstance other = cluster.StartWithoutSweeps();
+            PermitOptions request = live with { Wait = TimeSpan.FromMilliseconds(waitMs) };
+            TimeSpan start = cluster.Now;
+
+            while (await other.Semaphores.AcquireAsync("s", request, default) is not PermitResult.Granted)
+            {
+                Assert.InRange(cluster.Now - start, TimeSpan.Zero, s_shortTtl + TimeSpan.FromSeconds(1));
+                await cluster.PassAsync(TimeSpan.FromMilliseconds(200));
+            }
+        });
+
+    [Fact]
+    public Task Each_rejection_tracks_at_most_100_more_shared_holders_of_a_lock() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance granting = cluster.StartWithoutSweeps();
+            await using CoordinationInstance rejecting = cluster.StartWithoutSweeps();
+            var shared = new AcquireOptions
+            {
+                Owner = "reader",
+                Mode = LockMode.Shared,
+                Ttl = s_longTtl,
+            };
+            await Task.WhenAll(
+                Enumerable.Range(0, 250).Select(_ => TestInstances.GrantedAsync(granting.Locks.AcquireAsync("l", shared, default)))
+            );
+
+            // The first rejection also tracks the 10 holders that it lists.
+            int[] trackedAfterEach = [110, 210, 250];
+            foreach (int tracked in trackedAfterEach)
+            {
+                Assert.IsType<AcquireResult.Held>(await rejecting.Locks.AcquireAsync("l", new() { Owner = "writer" }, default));
+                Assert.Equal(tracked, rejecting.Get<LeaseExpiryTable>().Count);
+            }
+        });
+}
