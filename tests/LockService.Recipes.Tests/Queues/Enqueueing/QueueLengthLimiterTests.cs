@@ -1,4 +1,6 @@
+using LockService.Recipes.Preview.Transactions;
 using LockService.Recipes.Queues;
+using LockService.Simulation;
 using LockService.Simulation.Scenarios;
 using LockService.Store;
 using LockService.Store.Documents;
@@ -24,6 +26,82 @@ public sealed class QueueLengthLimiterTests
                 await enqueue;
 
                 Assert.Equal([1, 2], (await NumbersAsync(fast.Queues)).Order());
+            }));
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Slow_instance_enqueues_to_a_busy_queue_that_is_never_full(bool inTransaction) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            (CoordinationInstance slow, QueueRecipe fast) = (cluster.StartDistant(1, latencyMs: 10)[0], cluster.Start().Queues);
+            await ConfigureAsync(fast, new QueueSettings { MaxLength = 30 });
+
+            for (int i = 0; i < 4; i++)
+            {
+                Task<bool> enqueue = TryEnqueueAsync(slow, inTransaction);
+                while (!enqueue.IsCompleted)
+                {
+                    await PutAsync(fast, [.. Enumerable.Range(0, 10).Select(number => Message(number))]);
+                    Assert.Empty(await fast.AckAsync("q", await LeaseAsync(fast, 10), default));
+                    await cluster.PassAsync(TimeSpan.FromMilliseconds(10));
+                }
+
+                Assert.True(await enqueue);
+            }
+        });
+
+    /// <summary>Each round frees 5 places, by acknowledgements and dead letters, and the redrive in every second round takes 2 again.</summary>
+    [Fact]
+    public Task Concurrent_enqueues_and_transactions_at_two_instances_fill_the_queue_exactly() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance[] instances = [cluster.StartDistant(1, latencyMs: 10)[0], cluster.Start()];
+            QueueRecipe queues = instances[1].Queues;
+            await ConfigureAsync(queues, new QueueSettings { MaxLength = 8 });
+            Assert.Equal(8, await FillAsync(round: 0));
+
+            for (int round = 1; round <= 8; round++)
+            {
+                Assert.Empty(await queues.AckAsync("q", await LeaseAsync(queues, 4), default));
+                Assert.Empty(await queues.NackAsync("q", await LeaseAsync(queues), null, default, outcome: DeliveryEnd.Rejected));
+                int free = 5;
+                if (round % 2 == 0)
+                {
+                    Assert.Equal(2, await queues.Messages.RedriveAsync("q", null, null, default));
+                    free -= 2;
+                }
+
+                Assert.Equal(free, await FillAsync(round));
+                Assert.Equal(8, (await queues.GetAsync("q", default))!.Ready);
+            }
+
+            // The fast instance's requests are spread over the slow instance's counts and writes, more widely in each round.
+            async Task<int> FillAsync(int round)
+            {
+                List<Task<bool>> enqueues = [];
+                for (int i = 0; i < 6; i++)
+                {
+                    enqueues.AddRange(instances.Select(instance => TryEnqueueAsync(instance, inTransaction: (i + round) % 2 == 0)));
+                    await cluster.PassAsync(TimeSpan.FromMilliseconds(10 * round));
+                }
+
+                return (await Task.WhenAll(enqueues)).Count(isEnqueued => isEnqueued);
+            }
+        });
+
+    [Fact]
+    public Task Count_is_not_compared_with_a_limit_that_was_raised_meanwhile() =>
+        Scenario.RunAsync(cluster => RaceAsync(cluster, roundTrips: 6, async (slow, fast, pause) =>
+            {
+                await ConfigureAsync(slow.Queues, new QueueSettings { MaxLength = 1 });
+
+                Task<bool> enqueue = TryEnqueueAsync(slow, inTransaction: false);
+                await cluster.PassAsync(pause);
+                await ConfigureAsync(fast.Queues, new QueueSettings { MaxLength = 3 });
+                await PutAsync(fast.Queues, Message(1), Message(2));
+
+                Assert.True(await enqueue);
             }));
 
     [Theory]
@@ -88,4 +166,24 @@ public sealed class QueueLengthLimiterTests
 
             Assert.Contains("expired messages", error.Message, StringComparison.Ordinal);
         });
+
+    /// <returns>False if the queue is full.</returns>
+    private static async Task<bool> TryEnqueueAsync(CoordinationInstance instance, bool inTransaction)
+    {
+        if (inTransaction)
+        {
+            TransactionOperation[] enqueue = [new TransactionOperation.Enqueue("q", [Message(0)])];
+            return await instance.Transactions.RunAsync([], enqueue, [], null, default) is TransactionAnswer.Done;
+        }
+
+        try
+        {
+            await PutAsync(instance.Queues, Message(0));
+            return true;
+        }
+        catch (QueueFullException)
+        {
+            return false;
+        }
+    }
 }
