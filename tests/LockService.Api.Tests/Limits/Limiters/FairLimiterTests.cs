@@ -25,6 +25,18 @@ public sealed class FairLimiterTests
     }
 
     [Fact]
+    public async Task Queue_holds_10000_requests_of_the_highest_weight()
+    {
+        using var turns = new FairLimiter(slots: 8, share: 8, maxWeight: 8);
+        await TakeAsync(new FairLimiterSlot(turns, "alice"));
+
+        Task<bool>[] waiting = [.. Enumerable.Range(0, 10_001).Select(_ => TakeAsync(new FairLimiterSlot(turns, "alice", weight: 8)))];
+
+        Assert.Equal(10_000, waiting.Count(request => !request.IsCompleted));
+        Assert.False(await waiting[^1]);
+    }
+
+    [Fact]
     public async Task Client_with_many_requests_does_not_starve_others()
     {
         using var turns = new FairLimiter(slots: 2, share: 1);
