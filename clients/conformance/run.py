@@ -130,6 +130,8 @@ def run_scenario(scenario: dict[str, Any], driver: Driver, real: str | None) -> 
 def run_step(step: dict[str, Any], service: Service, driver: Driver, run: str) -> None:
     if "freezeMs" in step:
         driver.freeze(step["freezeMs"] / 1000)
+    elif "pauseMs" in step:
+        time.sleep(step["pauseMs"] / 1000)
     elif "stop" in step:
         service.stop(step["stop"], step.get("forMs"))
     elif "cut" in step:
@@ -146,6 +148,7 @@ def run_step(step: dict[str, Any], service: Service, driver: Driver, run: str) -
             actual = {
                 "count": len(requests),
                 "keys": len({one.headers.get("idempotency-key") for one in requests}),
+                "connections": len({one.connection for one in requests}),
                 "onOneConnection": max(Counter(one.connection for one in requests).values(), default=0),
             }
             return all(number >= wanted.get(name, 0) for name, number in actual.items())

@@ -131,7 +131,7 @@ func TestConcurrentFailuresAdvanceByOneInstance(t *testing.T) {
 	in := newInstances([]string{"a", "b", "c"})
 	in.fail("a")
 	in.fail("a")
-	if chosen := in.choose("/v1/status"); chosen != "b" {
+	if chosen := in.choose("/v1/status", true); chosen != "b" {
 		t.Error(chosen)
 	}
 }
@@ -174,7 +174,7 @@ func TestCancellingWatchDoesNotFailOver(t *testing.T) {
 	if err := c.watch(ctx, "/v1/leases/revoked", func(Event) error { stop(); return nil }); err != nil {
 		t.Error(err)
 	}
-	if c.instances.choose("/v1/status") != server.URL {
+	if c.instances.choose("/v1/status", true) != server.URL {
 		t.Error("The client failed over.")
 	}
 }

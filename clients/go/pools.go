@@ -2,6 +2,10 @@ package lockservice
 
 import "net/http"
 
+// maxIdleRenewals leaves two of a renewal's six attempts for new connections. Behind a TCP load balancer, all idle connections may lead to
+// a frozen instance.
+const maxIdleRenewals = 4
+
 // pools keeps the connections of background renewals apart from those of other calls. After a failure, the waits that reconnect would
 // otherwise take or close the connection of a renewal, and every renewal would queue for a TLS handshake behind them.
 type pools struct {
@@ -16,6 +20,9 @@ func newPools(client http.Client) *pools {
 	transport := copyTransport(client.Transport)
 	if transport == nil {
 		return &pools{&client, &client}
+	}
+	if transport.MaxIdleConnsPerHost > maxIdleRenewals {
+		transport.MaxIdleConnsPerHost = maxIdleRenewals
 	}
 	renewals := client
 	renewals.Transport = transport

@@ -92,22 +92,6 @@ func TestFailureClosesTheRenewalsConnectionOnlyIfARenewalFailed(t *testing.T) {
 	}
 }
 
-func TestLateRenewalClosesTheIdleConnectionsOfBothPoolsOnce(t *testing.T) {
-	t.Parallel()
-	server := newPoolServer(t, false)
-	client := server.connect(t, Options{})
-	oldCall, oldRenewal := connectionsOf(t, client)
-	// This stands for a renewal on a third connection, which would end by itself after maxSilence.
-	defer client.requester.instances.expectResponse(server.URL, now())()
-
-	_, resend := connectionsOf(t, client)
-	call, renewal := connectionsOf(t, client)
-
-	if resend == oldRenewal || call == oldCall || renewal != resend {
-		t.Errorf("Calls moved from %s to %s, and renewals from %s to %s and %s.", oldCall, call, oldRenewal, resend, renewal)
-	}
-}
-
 func TestRenewalsConnectionIsOpenFromTheFirstRenewalUntilClose(t *testing.T) {
 	t.Parallel()
 	server := newPoolServer(t, false)

@@ -11,8 +11,17 @@ const (
 	probeInterval = time.Second
 )
 
-// startProbe checks an instance after a cancelled attempt, which by itself says nothing about the instance. A failed probe is repeated,
-// so that callers with short deadlines do not return to the instance while it is still frozen.
+// afterResponse takes a response that is not a failure. If all instances have failed, it may mark the end of an outage of the store. A
+// call could be lost on an instance that has not recovered, so probes find out which have.
+func (r *requester) afterResponse(baseURL string) {
+	r.instances.recordResponse(baseURL)
+	for _, other := range r.instances.needingProbe() {
+		r.startProbe(other)
+	}
+}
+
+// startProbe checks an instance, as after a cancelled attempt, which by itself says nothing about the instance. A failed probe is
+// repeated, so that callers with short deadlines do not return to the instance while it is still frozen.
 func (r *requester) startProbe(baseURL string) {
 	if len(r.instances.urls) == 1 {
 		return
@@ -45,5 +54,8 @@ func (r *requester) probe(ctx context.Context, baseURL string) (hasFailed bool) 
 	}
 	// Reading the body lets the connection be reused. A proxy may not expose this path, so a 4xx is not a failure.
 	_, _ = a.read(response, 0)
+	if response.StatusCode == http.StatusOK {
+		r.instances.recordResponse(baseURL)
+	}
 	return response.StatusCode >= http.StatusBadGateway && response.StatusCode <= http.StatusGatewayTimeout
 }

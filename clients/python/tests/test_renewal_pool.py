@@ -74,8 +74,8 @@ def call(client: Client, path: str = "/ok") -> int:
     return int(client._session.lease_manager._transport.send_once(Request("GET", path)).json())
 
 
-def renew(client: Client, path: str = "/ok", due_at: float = math.inf) -> int:
-    return int(client._session.lease_manager._transport.send_once(Request("GET", path, due_at=due_at)).json())
+def renew(client: Client, path: str = "/ok") -> int:
+    return int(client._session.lease_manager._transport.send_once(Request("GET", path, due_at=math.inf)).json())
 
 
 def test_failed_call_closes_only_the_connections_of_calls(server: Server) -> None:
@@ -99,20 +99,19 @@ def test_failed_renewal_closes_the_idle_connections_of_both_pools(server: Server
         assert (call(client), renew(client)) == (3, 4)
 
 
-def test_late_renewal_closes_the_idle_connections_of_both_pools_once(server: Server) -> None:
+def test_late_renewal_closes_no_connection(server: Server) -> None:
     with Client(server.url) as client:
         assert (call(client), renew(client)) == (0, 1)
         with client._session.endpoints.attempt("/", due_at=now()):
-            assert (call(client), renew(client)) == (2, 3)
-            assert renew(client) == 3
+            assert (call(client), renew(client)) == (0, 1)
 
 
-def test_late_renewal_that_succeeds_keeps_its_connection(server: Server) -> None:
+def test_renewal_that_succeeds_after_the_failure_of_another_keeps_its_connection(server: Server) -> None:
     with Client(server.url) as client, ThreadPoolExecutor() as threads:
         slow = threads.submit(renew, client, "/slow")
         assert server.is_holding.wait(TIMEOUT)
-        with client._session.endpoints.attempt("/", due_at=now()):
-            call(client)
+        with pytest.raises(ServiceError):
+            renew(client, "/fail")
         server.resume.set()
         assert slow.result() == renew(client)
 

@@ -33,8 +33,6 @@ export interface Transport {
   send(request: HttpRequest, attempt: Attempt): Promise<HttpResponse>;
   /** Makes the pool's later requests to this URL use new connections. `fetch` cannot do that. */
   dropConnections?(baseUrl: string, pool: Pool): void;
-  /** Closes the idle connections of both pools to this URL. Those with a request in flight can be used again. */
-  closeIdleConnections?(baseUrl: string): void;
 }
 
 type AttemptOptions = Partial<Pick<Attempt, "keepsProcessAlive" | "pool">>;

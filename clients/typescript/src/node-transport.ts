@@ -13,6 +13,9 @@ import { isOutOfFiles } from "./problems.js";
 /** Allows for one lost SYN, which is resent after a second. */
 const CONNECT_TIMEOUT_MS = 1_500;
 
+/** Leaves two of a renewal's six attempts for new connections. Behind a TCP load balancer, all idle ones may lead to a frozen instance. */
+const MAX_IDLE_RENEWALS = 4;
+
 const localAddresses = new BlockList();
 localAddresses.addSubnet("127.0.0.0", 8);
 localAddresses.addAddress("0.0.0.0");
@@ -27,6 +30,10 @@ export function createNodeTransport(): Transport {
       const agents = pools[attempt.pool];
       const agent = agents.get(url.origin) ?? createAgent(url);
       agents.set(url.origin, agent);
+      if (attempt.pool === "renewals") {
+        agent.maxFreeSockets = MAX_IDLE_RENEWALS;
+      }
+
       return send(url, agent, request, attempt);
     },
     dropConnections(baseUrl, pool) {
@@ -37,21 +44,12 @@ export function createNodeTransport(): Transport {
         agents.delete(origin);
         // Requests in flight continue, and their connections are closed when they end.
         agent.maxFreeSockets = 0;
-        closeIdleSockets(agent);
-      }
-    },
-    closeIdleConnections(baseUrl) {
-      for (const agents of Object.values(pools)) {
-        closeIdleSockets(agents.get(new URL(baseUrl).origin));
+        for (const socket of Object.values(agent.freeSockets).flat()) {
+          socket?.destroy();
+        }
       }
     },
   };
-}
-
-function closeIdleSockets(agent: http.Agent | undefined): void {
-  for (const socket of Object.values(agent?.freeSockets ?? {}).flat()) {
-    socket?.destroy();
-  }
 }
 
 /** An agent opens a connection for every concurrent request, so waiting calls never delay a renewal or a release. */

@@ -6,8 +6,8 @@ const PAUSE_MS = 1_000;
 const inFlight = new Set<Promise<boolean>>();
 
 /**
- * Checks an instance after a cancelled attempt, which by itself says nothing about the instance. A failed probe is repeated, so that
- * callers with short deadlines do not return to the instance while it is still frozen.
+ * Checks an instance after an outage, or after a cancelled attempt, which by itself says nothing about the instance. A failed probe is
+ * repeated, so that callers with short deadlines do not return to the instance while it is still frozen.
  */
 export class Probes {
   readonly #probed = new Set<string>();

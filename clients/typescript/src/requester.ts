@@ -120,13 +120,6 @@ export class Requester {
 
   /** Makes a single attempt. Its instance counts as failed if there is no response at `resendAt`, but the attempt continues. */
   async sendRenewal(request: Request, resendAt: number): Promise<Response> {
-    const transport = await this.#loadTransport();
-    // Behind a TCP load balancer, each idle connection to a frozen instance would cost another resend. The late request's own connection
-    // stays in its pool, because an overloaded instance may be slow to accept the next one.
-    for (const lateUrl of this.#instances.takeLate()) {
-      transport.closeIdleConnections?.(lateUrl);
-    }
-
     const baseUrl = this.#instances.select(request.path);
     const done = this.#instances.expectResponse(baseUrl, resendAt);
     const response = await this.#attempt(baseUrl, encode(request, 0), 0, MAX_SILENCE_MS, { ...request, pool: "renewals" }).finally(done);
@@ -285,13 +278,15 @@ export class Requester {
     let keyExpiresAt = Infinity;
     let backoffMs = FIRST_BACKOFF_MS;
     let failures = 0;
+    let followsFailure = false;
     let ambiguous: Schemas["Problem"] | undefined;
     try {
       for (let attempts = 1; ; attempts++) {
         const remainingWaitMs = Math.max(0, waitEnd - now());
         const timeoutMs = Math.min(MAX_SILENCE_MS, remainingWaitMs + Math.max(MIN_ATTEMPT_MS, Math.max(waitEnd, retryEnd) - now()));
         const next = attempts > 1 && waitMs > 0 ? withShorterWait(encoded, remainingWaitMs) : encoded;
-        const result = await this.#attempt(this.#instances.select(next.route), next, remainingWaitMs, timeoutMs, request);
+        const baseUrl = this.#instances.select(next.route, !followsFailure);
+        const result = await this.#attempt(baseUrl, next, remainingWaitMs, timeoutMs, request);
         const { problem } = result;
         if (!result.isResendDue && !signal?.aborted) {
           turn?.record(problem);
@@ -320,6 +315,7 @@ export class Requester {
         }
 
         retryEnd += Math.min(remainingWaitMs, now() - result.sentAt);
+        followsFailure = isInstanceFailure(problem) && !result.isResendDue;
         if (result.isResendDue) {
           backoffMs = FIRST_BACKOFF_MS;
           continue;
@@ -381,12 +377,17 @@ export class Requester {
       const response = await attempt.readAll(head);
       const { status } = response;
       if ((status >= 200 && status < 300) || status === 304) {
+        this.#afterResponse(baseUrl);
         return { ...response, sentAt };
       }
 
       const problem = parseProblem(baseUrl, response);
       this.#trackOutage(problem);
       this.#blame(transport, baseUrl, attempt, problem);
+      if (!isInstanceFailure(problem)) {
+        this.#afterResponse(baseUrl);
+      }
+
       return { ...response, sentAt, problem, isAmbiguous: leavesOutcomeUnknown(problem) };
     } catch (error) {
       const problem = unreachable(baseUrl, attempt, error);
@@ -401,6 +402,17 @@ export class Requester {
     } finally {
       clearTimeout(resendTimer);
       attempt.end();
+    }
+  }
+
+  /**
+   * Takes a response that is not a failure. If all instances have failed, it may mark the end of an outage of the store. A call could be
+   * lost on an instance that has not recovered, so probes find out which have.
+   */
+  #afterResponse(baseUrl: string): void {
+    this.#instances.recordResponse(baseUrl);
+    for (const other of this.#instances.needingProbe()) {
+      this.#probes.start(other);
     }
   }
 
@@ -428,6 +440,10 @@ export class Requester {
     const attempt = new Attempt(PROBE_TIMEOUT_MS, this.#closed.signal, { keepsProcessAlive: false });
     try {
       const response = await attempt.readAll(await this.#exchange(transport, baseUrl, encode({ path: "/readyz" }, 0), attempt));
+      if (response.status === 200) {
+        this.#instances.recordResponse(baseUrl);
+      }
+
       // A proxy may not expose this path, so a 4xx is not a failure.
       if (response.status < 502 || response.status > 504) {
         return false;

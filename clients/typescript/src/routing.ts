@@ -3,10 +3,11 @@ import { now } from "./clock.js";
 /** How long the resources of a failed instance go to the other instances. */
 const AVOIDED_FOR_MS = 60_000;
 
-interface ExpectedResponse {
-  url: string;
-  dueAt: number;
-}
+/**
+ * Applies while all instances have failed, to those that have responded since. An outage of the store fails all instances, and its backlog
+ * needs the routing most.
+ */
+const BRIEFLY_AVOIDED_FOR_MS = 2_000;
 
 /**
  * The base URLs of the service. A request for one resource goes to the instance that rendezvous hashing chooses. All clients use the same
@@ -16,20 +17,34 @@ interface ExpectedResponse {
 export class Instances {
   readonly #urls: readonly string[];
   readonly #failedAt = new Map<string, number>();
-  readonly #expected = new Set<ExpectedResponse>();
+  readonly #respondedAt = new Map<string, number>();
+  readonly #expected = new Set<{ url: string; dueAt: number }>();
 
   constructor(urls: readonly string[]) {
     this.#urls = urls;
   }
 
-  /** The instance for a request. If all instances have failed, it is the one whose failure is oldest. */
-  select(path: string): string {
+  /**
+   * The instance for a request. If all instances have failed, it is the one whose failure is oldest. With `canRiskFailure`, an instance
+   * that has responded since its failure is preferred. Such an instance may pass its probes and still fail requests, so it must not get
+   * all the retries of a call or all the resends of an extension.
+   */
+  select(path: string, canRiskFailure = false): string {
     const time = now();
-    this.#failLate(time);
+    for (const { url, dueAt } of this.#expected) {
+      if (dueAt <= time) {
+        this.fail(url, dueAt);
+      }
+    }
+
     const resource = resourceOf(path);
     const avoidedSince = resource === undefined ? -Infinity : time - AVOIDED_FOR_MS;
-    const healthy = this.#urls.filter((url) => this.#lastFailure(url) <= avoidedSince);
+    let healthy = this.#urls.filter((url) => this.#lastFailure(url) <= avoidedSince);
     if (resource !== undefined) {
+      if (healthy.length === 0 && canRiskFailure) {
+        healthy = this.#urls.filter((url) => this.#hasResponded(url) && time - this.#lastFailure(url) >= BRIEFLY_AVOIDED_FOR_MS);
+      }
+
       healthy.sort((a, b) => score(b, resource) - score(a, resource));
     }
 
@@ -38,6 +53,17 @@ export class Instances {
 
   fail(url: string, time = now()): void {
     this.#failedAt.set(url, Math.max(this.#lastFailure(url), time));
+  }
+
+  /** Takes a response that is not a failure. */
+  recordResponse(url: string): void {
+    this.#respondedAt.set(url, now());
+  }
+
+  /** The instances that have not responded since their failure, but only while all instances have failed. */
+  needingProbe(): string[] {
+    const haveAllFailed = this.#urls.every((url) => now() - this.#lastFailure(url) < AVOIDED_FOR_MS);
+    return haveAllFailed && this.#urls.length > 1 ? this.#urls.filter((url) => !this.#hasResponded(url)) : [];
   }
 
   /**
@@ -50,23 +76,8 @@ export class Instances {
     return () => this.#expected.delete(response);
   }
 
-  /** Returns the instance of each expected response that is late. A response is reported only once. */
-  takeLate(): string[] {
-    const late = this.#failLate(now());
-    for (const response of late) {
-      this.#expected.delete(response);
-    }
-
-    return late.map(({ url }) => url);
-  }
-
-  #failLate(time: number): ExpectedResponse[] {
-    const late = [...this.#expected].filter(({ dueAt }) => dueAt <= time);
-    for (const { url, dueAt } of late) {
-      this.fail(url, dueAt);
-    }
-
-    return late;
+  #hasResponded(url: string): boolean {
+    return (this.#respondedAt.get(url) ?? -Infinity) > this.#lastFailure(url);
   }
 
   #lastFailure(url: string): number {

@@ -99,7 +99,7 @@ async function startHolder(context: TestContext, { pem, isProxy, options }: Setu
   }
 
   await eventually("the client listens for revocations", () => events !== undefined);
-  return { client, sockets, call, startRenewal, finish, renew, fillPools };
+  return { client, sockets, call, startRenewal, renew, fillPools };
 }
 
 const allClosed = (sockets: Socket[]) => eventually("the connections are closed", () => sockets.every((socket) => socket.destroyed));
@@ -122,19 +122,6 @@ export function testRenewalPool(): void {
     const before = await fillPools();
     (await startRenewal()).destroy();
     await allClosed(before);
-  });
-
-  test("a late renewal closes the idle connections of both pools once, and keeps its own", async (context) => {
-    const { fillPools, startRenewal, finish, renew } = await startHolder(context);
-    const before = await fillPools();
-    const late = await startRenewal();
-    const awake = performance.now.bind(performance);
-    context.mock.method(performance, "now", () => awake() + TTL_MS / 12);
-
-    const ofResend = await renew();
-    await allClosed(before.filter((socket) => socket !== late.req.socket));
-    assert((await renew()) === ofResend);
-    assert((await finish(late)) === (await renew()));
   });
 
   test("the first renewal opens the pool, and closing the client closes both pools", async (context) => {

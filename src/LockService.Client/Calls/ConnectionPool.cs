@@ -13,8 +13,7 @@ namespace LockService.Client.Calls;
 /// would queue for a TLS handshake behind them.
 /// </para>
 /// <para>
-/// A handler cannot close its idle connections and keep the busy ones, so each renewal in flight has a handler to itself. Otherwise a
-/// renewal that is overdue because of its handshake would lose that connection, and the next renewal would be overdue for the same reason.
+/// A handler cannot limit its idle connections, so each renewal in flight has a handler to itself.
 /// </para>
 /// </remarks>
 /// <param name="createHandler">Creates the handler for a generation.</param>
@@ -30,10 +29,14 @@ internal sealed class ConnectionPool(Func<long, HttpMessageHandler> createHandle
     /// </summary>
     internal static readonly HttpRequestOptionsKey<bool> MayShareConnection = new("LockService.MayShareConnection");
 
+    /// <summary>Leaves two of a renewal's six attempts for new connections, in case all idle ones lead to a frozen instance.</summary>
+    private const int MaxIdleRenewals = 4;
+
     private readonly Lock _gate = new();
     private readonly Stack<HttpMessageInvoker> _idleRenewals = new();
     private HttpMessageInvoker _calls = new(createHandler(0));
     private Generations _generations;
+    private int _renewalsInFlight;
     private bool _isDisposed;
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
@@ -98,15 +101,15 @@ internal sealed class ConnectionPool(Func<long, HttpMessageHandler> createHandle
             _ = _idleRenewals.TryPop(out connection);
         }
 
-        connection ??= new HttpMessageInvoker(createHandler(generation));
+        int othersInFlight = Interlocked.Increment(ref _renewalsInFlight) - 1;
         try
         {
+            // The resend of an overdue renewal starts at the host's next address, because a frozen instance still accepts connections.
+            connection ??= new HttpMessageInvoker(createHandler(generation + othersInFlight));
             HttpResponseMessage response = await connection.SendAsync(request, cancellationToken).ConfigureAwait(false);
             lock (_gate)
             {
-                // A connection from before a failure may lead to a slow instance. Keep it only if it works, and no faster one is idle.
-                bool isBest = response.StatusCode == HttpStatusCode.OK && _idleRenewals.Count == 0;
-                if (!_isDisposed && (generation >= _generations.Renewals || isBest))
+                if (!_isDisposed && generation >= _generations.Renewals && _idleRenewals.Count < MaxIdleRenewals)
                 {
                     _idleRenewals.Push(connection);
                     connection = null;
@@ -117,6 +120,7 @@ internal sealed class ConnectionPool(Func<long, HttpMessageHandler> createHandle
         }
         finally
         {
+            Interlocked.Decrement(ref _renewalsInFlight);
             connection?.Dispose();
         }
     }

@@ -4,8 +4,8 @@ using System.Net;
 namespace LockService.Client.Calls;
 
 /// <summary>
-/// Checks an instance after a cancelled attempt. A cancellation says nothing about the instance, so callers whose deadline is shorter than
-/// <see cref="ServiceCaller.MaxSilence"/> would otherwise never leave a frozen instance. Thread-safe.
+/// Checks an instance after an outage or a cancelled attempt. A cancellation says nothing about the instance, so callers whose deadline is
+/// shorter than <see cref="ServiceCaller.MaxSilence"/> would otherwise never leave a frozen instance. Thread-safe.
 /// </summary>
 internal sealed class InstanceProbes(HttpClient http, Instances instances, TimeProvider clock, CancellationToken closed)
 {
@@ -13,6 +13,19 @@ internal sealed class InstanceProbes(HttpClient http, Instances instances, TimeP
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<Uri, bool> _running = new();
+
+    /// <summary>
+    /// Takes a response that is not a failure. If all instances have failed, it may mark the end of an outage of the store. A call could be
+    /// lost on an instance that has not recovered, so probes find out which have.
+    /// </summary>
+    internal void AfterResponse(Target target)
+    {
+        instances.RecordResponse(target);
+        foreach (Target other in instances.SelectNeedingProbe())
+        {
+            Start(other);
+        }
+    }
 
     /// <summary>Starts probing in the background, unless the instance is the only one or already has a probe.</summary>
     internal void Start(Target target)
@@ -36,7 +49,7 @@ internal sealed class InstanceProbes(HttpClient http, Instances instances, TimeP
             bool hasFailed = true;
             while (hasFailed && !closed.IsCancellationRequested)
             {
-                hasFailed = await IsFailingAsync(target.Instance).ConfigureAwait(false);
+                hasFailed = await IsFailingAsync(target).ConfigureAwait(false);
                 if (hasFailed)
                 {
                     instances.RecordFailure(target);
@@ -51,14 +64,18 @@ internal sealed class InstanceProbes(HttpClient http, Instances instances, TimeP
         }
     }
 
-    private async Task<bool> IsFailingAsync(Uri instance)
+    private async Task<bool> IsFailingAsync(Target target)
     {
         using var timeout = new CancellationTokenSource(s_timeout, clock);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, closed);
         try
         {
-            using HttpResponseMessage response = await http.GetAsync(Instances.Resolve(instance, "/readyz"), stop.Token)
+            using HttpResponseMessage response = await http.GetAsync(Instances.Resolve(target.Instance, "/readyz"), stop.Token)
                 .ConfigureAwait(false);
+            if (response.StatusCode == HttpStatusCode.OK)
+            {
+                instances.RecordResponse(target);
+            }
 
             // A proxy may not expose this path, so a 4xx is not a failure.
             return response.StatusCode is >= HttpStatusCode.BadGateway and <= HttpStatusCode.GatewayTimeout;

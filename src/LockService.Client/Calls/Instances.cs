@@ -11,10 +11,19 @@ internal sealed class Instances(IReadOnlyList<Uri> all, TimeProvider clock)
     /// <summary>How long the resources of a failed instance go to the other instances.</summary>
     private static readonly TimeSpan s_avoidedFor = TimeSpan.FromMinutes(1);
 
+    /// <summary>
+    /// Applies while all instances have failed, to those that have responded since. An outage of the store fails all instances, and its
+    /// backlog needs the routing most.
+    /// </summary>
+    private static readonly TimeSpan s_brieflyAvoidedFor = TimeSpan.FromSeconds(2);
+
     private readonly Lock _gate = new();
 
     /// <summary>The last failure of each instance that has ever failed, oldest first.</summary>
     private readonly List<(Uri Instance, long At)> _failures = [];
+
+    /// <summary>The instances that have responded since their last failure.</summary>
+    private readonly HashSet<Uri> _responded = [];
 
     /// <summary>The renewals in flight, and the timestamps from which they count as failures.</summary>
     private readonly Dictionary<Target, long> _dueAt = [];
@@ -23,7 +32,13 @@ internal sealed class Instances(IReadOnlyList<Uri> all, TimeProvider clock)
     internal int Count => all.Count;
 
     /// <summary>Chooses the instance for an attempt. If all instances have failed, it is the one whose failure is oldest.</summary>
-    internal Target Select(string path, bool isRenewal = false)
+    /// <param name="path">The path that names the resource, if there is one.</param>
+    /// <param name="isRenewal">Whether the attempt is a background renewal.</param>
+    /// <param name="canRiskFailure">
+    /// Whether to prefer an instance that has responded since its failure to the oldest failure. Such an instance may pass its probes and
+    /// still fail requests, so it must not get all the retries of a call or all the resends of an extension.
+    /// </param>
+    internal Target Select(string path, bool isRenewal = false, bool canRiskFailure = false)
     {
         string? resource = all.Count == 1 ? null : Routing.ResourceOf(path);
         lock (_gate)
@@ -33,14 +48,18 @@ internal sealed class Instances(IReadOnlyList<Uri> all, TimeProvider clock)
                 if (dueAt <= clock.GetTimestamp())
                 {
                     _dueAt.Remove(target);
-                    RecordFailure(target);
+                    Avoid(target.Instance);
                 }
             }
 
             Uri? healthy = resource is null
                 ? all.FirstOrDefault(instance => !HasFailedWithin(instance, TimeSpan.MaxValue))
-                : all.Where(instance => !HasFailedWithin(instance, s_avoidedFor))
-                    .MaxBy(instance => Routing.Score(Describe(instance).TrimEnd('/'), resource));
+                : BestFor(resource, all.Where(instance => !HasFailedWithin(instance, s_avoidedFor)));
+            if (healthy is null && resource is not null && canRiskFailure)
+            {
+                healthy = BestFor(resource, _responded.Where(instance => !HasFailedWithin(instance, s_brieflyAvoidedFor)));
+            }
+
             return new Target(healthy ?? _failures[0].Instance, _generations, isRenewal);
         }
     }
@@ -61,7 +80,10 @@ internal sealed class Instances(IReadOnlyList<Uri> all, TimeProvider clock)
     internal static string Describe(Uri instance) =>
         instance.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped);
 
-    /// <summary>Counts the attempt as a failure at the given timestamp, unless <see cref="ClearDeadline"/> is called first.</summary>
+    /// <summary>
+    /// Counts the attempt as a failure at the given timestamp, unless <see cref="ClearDeadline"/> is called first. That closes no connection,
+    /// because handshakes would add to the load of a slow instance.
+    /// </summary>
     internal void SetDeadline(Target target, long dueAt)
     {
         lock (_gate)
@@ -83,8 +105,7 @@ internal sealed class Instances(IReadOnlyList<Uri> all, TimeProvider clock)
     {
         lock (_gate)
         {
-            _failures.RemoveAll(failure => failure.Instance == failed.Instance);
-            _failures.Add((failed.Instance, clock.GetTimestamp()));
+            Avoid(failed.Instance);
 
             // Attempts that fail together replace the connections only once.
             if (!failed.IsRenewal)
@@ -98,6 +119,35 @@ internal sealed class Instances(IReadOnlyList<Uri> all, TimeProvider clock)
                 _generations = new Generations(next, next);
             }
         }
+    }
+
+    /// <summary>Takes a response that is not a failure.</summary>
+    internal void RecordResponse(Target target)
+    {
+        lock (_gate)
+        {
+            _responded.Add(target.Instance);
+        }
+    }
+
+    /// <summary>Returns the instances that have not responded since their failure, but only while all instances have failed.</summary>
+    internal Target[] SelectNeedingProbe()
+    {
+        lock (_gate)
+        {
+            bool haveAllFailed = all.All(instance => HasFailedWithin(instance, s_avoidedFor));
+            return haveAllFailed ? [.. all.Except(_responded).Select(instance => new Target(instance, _generations))] : [];
+        }
+    }
+
+    private static Uri? BestFor(string resource, IEnumerable<Uri> instances) =>
+        instances.MaxBy(instance => Routing.Score(Describe(instance).TrimEnd('/'), resource));
+
+    private void Avoid(Uri instance)
+    {
+        _failures.RemoveAll(failure => failure.Instance == instance);
+        _failures.Add((instance, clock.GetTimestamp()));
+        _responded.Remove(instance);
     }
 
     private bool HasFailedWithin(Uri instance, TimeSpan time) =>

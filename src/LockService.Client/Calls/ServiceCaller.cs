@@ -343,6 +343,7 @@ internal sealed partial class ServiceCaller : IDisposable
         var schedule = new RetrySchedule(_clock, _clock.GetTimestamp(), call.Wait, Durations.Max(turn.RetryTimeout, call.MinRetryTime));
         bool mayHaveBeenApplied = false;
         int instanceFailures = 0;
+        bool followsFailure = false;
         CallResult? reported = null;
         for (TimeSpan wait = call.Wait; reported is null || !schedule.MayHaveOutlivedRecord; wait = schedule.RemainingWait)
         {
@@ -350,7 +351,7 @@ internal sealed partial class ServiceCaller : IDisposable
             CallResult? result;
             try
             {
-                Target target = _instances.Select(call.Route ?? call.Path);
+                Target target = _instances.Select(call.Route ?? call.Path, canRiskFailure: !followsFailure);
                 result = await SendAttemptAsync(call with { Wait = wait }, target, maxSilence, cancellationToken).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (reported is not null)
@@ -358,6 +359,7 @@ internal sealed partial class ServiceCaller : IDisposable
                 throw CancelledAfter(reported, cancellationToken);
             }
 
+            followsFailure = result is { IsInstanceUnavailable: true };
             if (result is null)
             {
                 (mayHaveBeenApplied, reported) = (true, null);
@@ -492,6 +494,7 @@ internal sealed partial class ServiceCaller : IDisposable
         else
         {
             _queue.RecordResponse();
+            _probes.AfterResponse(target);
         }
 
         return result;

@@ -79,33 +79,18 @@ public sealed class RenewalConnectionTests(ServiceFixture service) : IClassFixtu
     }
 
     [Fact]
-    public async Task Overdue_renewals_close_the_idle_connections_once_and_keep_their_own_if_they_succeed()
+    public async Task Overdue_renewal_closes_connections_only_when_it_fails()
     {
         await StartAsync();
         string call = await CallAsync();
-        SlowRenewal first = await StartSlowRenewalAsync(dueAt: 0);
-        SlowRenewal second = await StartSlowRenewalAsync(dueAt: 0);
-        string nextCall = await CallAsync();
-        await ClosedAsync(call);
-
-        string renewal = await second.EndAsync(StatusCodes.Status200OK);
-        await first.EndAsync(StatusCodes.Status503ServiceUnavailable);
-
-        Assert.Equal((nextCall, renewal), (await CallAsync(), await RenewAsync()));
-    }
-
-    [Theory]
-    [InlineData(StatusCodes.Status200OK, true)]
-    [InlineData(StatusCodes.Status503ServiceUnavailable, false)]
-    public async Task Connection_of_an_overdue_renewal_is_closed_if_it_fails_or_its_resend_was_faster(int status, bool isResent)
-    {
-        await StartAsync();
         SlowRenewal overdue = await StartSlowRenewalAsync(dueAt: 0);
-        await (isResent ? RenewAsync() : CallAsync());
+        string resend = await RenewAsync();
+        Assert.Equal((call, resend), (await CallAsync(), await RenewAsync()));
 
-        string slow = await overdue.EndAsync(status);
+        await overdue.EndAsync(StatusCodes.Status503ServiceUnavailable);
 
-        await ClosedAsync(slow);
+        Assert.NotEqual(call, await CallAsync());
+        await ClosedAsync(call, resend);
     }
 
     [Fact]
@@ -194,6 +179,25 @@ public sealed class RenewalConnectionTests(ServiceFixture service) : IClassFixtu
         await RenewAsync();
 
         Assert.Equal([1, 1], generations);
+    }
+
+    [Fact]
+    public async Task Resend_of_an_overdue_renewal_connects_to_the_next_address()
+    {
+        ConcurrentQueue<long> generations = new();
+        using var pool = new ConnectionPool(generation =>
+        {
+            generations.Enqueue(generation);
+            return new SocketsHttpHandler();
+        });
+        await StartAsync(new LockServiceOptions { Handler = pool });
+        generations.Clear();
+
+        SlowRenewal overdue = await StartSlowRenewalAsync(dueAt: 0);
+        await RenewAsync();
+        await overdue.EndAsync(StatusCodes.Status200OK);
+
+        Assert.Equal([0, 1], generations);
     }
 
     [Fact]

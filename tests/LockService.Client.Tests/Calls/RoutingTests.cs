@@ -40,6 +40,30 @@ public sealed class RoutingTests
     }
 
     [Fact]
+    public void After_all_have_failed_an_instance_that_responded_gets_its_resource_back_from_2s_until_it_fails_again()
+    {
+        const string Path = "/v1/counters/hits/increment";
+        var clock = new FakeTimeProvider();
+        var instances = new Instances(s_urls[..2], clock);
+        Target preferred = instances.Select(Path);
+        var other = new Target(s_urls[..2].Single(url => url != preferred.Instance), default);
+        instances.RecordFailure(other);
+        instances.RecordFailure(preferred);
+        instances.RecordResponse(preferred);
+
+        clock.Advance(TimeSpan.FromMilliseconds(1999));
+        Assert.Equal(other.Instance, instances.Select(Path, canRiskFailure: true).Instance);
+        clock.Advance(TimeSpan.FromMilliseconds(1));
+        Assert.Equal(preferred.Instance, instances.Select(Path, canRiskFailure: true).Instance);
+        Assert.Equal(other.Instance, instances.Select("/v1/status", canRiskFailure: true).Instance);
+
+        instances.SetDeadline(preferred, clock.GetTimestamp());
+        Assert.Equal(other.Instance, instances.Select(Path, canRiskFailure: true).Instance);
+        clock.Advance(TimeSpan.FromSeconds(2));
+        Assert.Equal(other.Instance, instances.Select(Path, canRiskFailure: true).Instance);
+    }
+
+    [Fact]
     public void Overdue_renewal_counts_against_its_own_instance_only()
     {
         var clock = new FakeTimeProvider();

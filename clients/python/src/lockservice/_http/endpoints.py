@@ -20,6 +20,10 @@ from .outage import Outage
 _AVOIDED_FOR = 60.0
 """The seconds for which the resources of a failed endpoint go to the other endpoints."""
 
+_BRIEFLY_AVOIDED_FOR = 2.0
+"""Applies while all endpoints have failed, to those that have responded since. An outage of the store fails all
+endpoints, and its backlog needs the routing most."""
+
 
 class Endpoint:
     """One instance of the service, or a load balancer."""
@@ -40,12 +44,23 @@ class Endpoint:
             raise ValueError("The proxy URL is malformed. Percent-encode its user name and password.")
         self.proxy = httpx.Proxy(proxy) if proxy else None
         self.failed_at = -math.inf
-        self.renewal_failed_at = -math.inf
+        self.responded_at = -math.inf
+        self.calls_stale_at = -math.inf
+        """Idle connections of calls that have not responded since this time are closed."""
+        self.renewals_stale_at = -math.inf
 
-    def record_failure(self, at: float, *, is_renewal: bool) -> None:
-        self.failed_at = max(self.failed_at, at)
+    def record_failure(self, *, is_renewal: bool) -> None:
+        self.failed_at = self.calls_stale_at = now()
         if is_renewal:
-            self.renewal_failed_at = max(self.renewal_failed_at, at)
+            self.renewals_stale_at = now()
+
+    @property
+    def has_responded(self) -> bool:
+        """Whether it has sent a response that is not a failure since its last failure."""
+        return self.responded_at > self.failed_at
+
+    def has_failed_within(self, seconds: float) -> bool:
+        return now() - self.failed_at < seconds
 
 
 class Endpoints:
@@ -66,27 +81,40 @@ class Endpoints:
         """The renewals in flight, and the times from which they count as failures."""
 
     @contextlib.contextmanager
-    def attempt(self, path: str, due_at: float | None = None) -> Iterator[Endpoint]:
-        """Chooses an endpoint. A failure of the block counts against it, and so does still running at ``due_at``."""
-        endpoint, attempt = self._select(path), object()
+    def attempt(self, path: str, due_at: float | None = None, can_risk_failure: bool = False) -> Iterator[Endpoint]:
+        """Chooses an endpoint. A failure of the block counts against it, and so does still running at ``due_at``.
+
+        If all endpoints have failed, it chooses the oldest failure. With ``can_risk_failure``, it prefers an endpoint
+        that has responded since. Such an endpoint may pass its probes and still fail requests, so it must not get all
+        the retries of a call or all the resends of an extension.
+        """
+        endpoint, attempt = self._select(path, can_risk_failure), object()
         try:
             if due_at is not None:
                 self._due[attempt] = (endpoint, due_at)
             yield endpoint
         except ServiceError as error:
             if is_instance_failure(error) and not is_out_of_files(error):
-                endpoint.record_failure(now(), is_renewal=due_at is not None)
+                endpoint.record_failure(is_renewal=due_at is not None)
             raise
         finally:
             self._due.pop(attempt, None)
 
-    def _select(self, path: str) -> Endpoint:
+    def needing_probe(self) -> list[Endpoint]:
+        """Returns the endpoints that have not responded since their failure, but only while all have failed."""
+        if not all(endpoint.has_failed_within(_AVOIDED_FOR) for endpoint in self.all):
+            return []
+        return [endpoint for endpoint in self.all if not endpoint.has_responded]
+
+    def _select(self, path: str, can_risk_failure: bool) -> Endpoint:
         for endpoint, due_at in self._due.copy().values():
             if due_at <= now():
-                endpoint.record_failure(due_at, is_renewal=True)
+                endpoint.failed_at = max(endpoint.failed_at, due_at)
 
         resource = resource_of(path) if len(self.all) > 1 else None
-        healthy = [endpoint for endpoint in self.all if now() - endpoint.failed_at >= _AVOIDED_FOR]
+        healthy = [endpoint for endpoint in self.all if not endpoint.has_failed_within(_AVOIDED_FOR)]
+        if not healthy and can_risk_failure:
+            healthy = [one for one in self.all if one.has_responded and not one.has_failed_within(_BRIEFLY_AVOIDED_FOR)]
         if resource is None or not healthy:
             return min(self.all, key=lambda endpoint: endpoint.failed_at)
         scores = {endpoint: _score(endpoint.url, resource) for endpoint in healthy}

@@ -10,7 +10,7 @@ import httpx
 from .._background import start_thread
 from .._cancellation import CancelToken
 from .._clock import now
-from ..errors import ServiceError, is_out_of_files
+from ..errors import ServiceError, is_instance_failure, is_out_of_files
 from .connection import AsyncConnection, Connection
 from .endpoints import Endpoint, Endpoints
 from .messages import Request
@@ -20,7 +20,7 @@ _PROBE_INTERVAL = 1.0
 
 
 class Probes:
-    """Checks an instance after a cancelled attempt, which by itself says nothing about the instance.
+    """Checks an instance after an outage, or after a cancelled attempt, which by itself says nothing about it.
 
     A failed probe is repeated, so that callers do not return to the instance while it is still frozen. Probes run on
     daemon threads, so they outlive the caller's event loop but not the program.
@@ -42,6 +42,26 @@ class Probes:
                 self._start(connection.endpoint)
             raise
 
+    @contextlib.contextmanager
+    def after_response(self, endpoint: Endpoint) -> Iterator[None]:
+        """Surrounds an attempt, and records a response that is not a failure."""
+        try:
+            yield
+        except ServiceError as error:
+            if not is_instance_failure(error):
+                self._on_response(endpoint)
+            raise
+        self._on_response(endpoint)
+
+    def _on_response(self, endpoint: Endpoint) -> None:
+        """If all instances have failed, a response may mark the end of an outage of the store.
+
+        A call could be lost on an instance that has not recovered, so probes find out which have.
+        """
+        endpoint.responded_at = now()
+        for other in self._endpoints.needing_probe():
+            self._start(other)
+
     def _start(self, endpoint: Endpoint) -> None:
         if len(self._endpoints.all) == 1 or self._closed.is_cancelled:
             return
@@ -57,7 +77,7 @@ class Probes:
             with self._closed.applied():
                 while self._probe_fails(endpoint):
                     self._closed.raise_if_cancelled()
-                    endpoint.record_failure(now(), is_renewal=False)
+                    endpoint.record_failure(is_renewal=False)
                     self._closed.sleep(_PROBE_INTERVAL)
                 self._closed.sleep(_PROBE_INTERVAL)
         finally:
@@ -77,5 +97,7 @@ class Probes:
             return not is_out_of_files(error)
         finally:
             connection.close()
+        if response.status_code == 200:
+            endpoint.responded_at = now()
         # A proxy may not expose this path, so a 4xx is not a failure.
         return response.status_code in (502, 503, 504)

@@ -64,6 +64,8 @@ class Retry:
         self._failure: ServiceError | None = None
         self._in_flight = False
         self._needs_resend = False
+        self.follows_failure = False
+        """Whether the previous attempt counted against its instance."""
 
     @property
     def had_unknown_outcome(self) -> bool:
@@ -105,6 +107,7 @@ class Retry:
 
     def resending(self) -> None:
         """Records that an attempt ended with ``ResendDue``. It may have been applied at that moment."""
+        self.follows_failure = False
         self._record(OutcomeUnknown({"code": "unreachable", "detail": "The wait was interrupted."}))
 
     def counts_as_success(self, error: ServiceError) -> bool:
@@ -121,6 +124,7 @@ class Retry:
             self._failure = None
             raise error
         failure = self._record(error)
+        self.follows_failure = is_instance_failure(error)
         self._timeout_at += max(0, min(now(), self._wait_ends_at) - self._sent_at)
 
         # Jitter keeps clients that failed at the same moment from retrying at the same moment.

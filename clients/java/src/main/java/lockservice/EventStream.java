@@ -28,7 +28,7 @@ final class EventStream {
     void run() throws InterruptedException {
         while (true) {
             try {
-                connect(requester.instances.select(path));
+                connect(requester.instances.select(path, false));
                 requester.closeSignal.sleep(Requester.MAX_BACKOFF);
             } catch (LockServiceException e) {
                 if (!e.isTransient()) {

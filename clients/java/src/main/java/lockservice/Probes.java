@@ -6,8 +6,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Checks an instance after a cancelled attempt, which by itself says nothing about the instance. A failed probe is repeated, so that
- * callers with short deadlines do not return to the instance while it is still frozen. Thread-safe.
+ * Checks an instance after an outage, or after a cancelled attempt, which by itself says nothing about the instance. A failed probe is
+ * repeated, so that callers with short deadlines do not return to the instance while it is still frozen. Thread-safe.
  */
 final class Probes {
     private static final long TIMEOUT = SECONDS.toNanos(4);
@@ -18,6 +18,15 @@ final class Probes {
 
     Probes(Requester requester) {
         this.requester = requester;
+    }
+
+    /**
+     * Takes a response that is not a failure. If all instances have failed, it may mark the end of an outage of the store. A call could be
+     * lost on an instance that has not recovered, so probes find out which have.
+     */
+    void afterResponse(String url) {
+        requester.instances.recordResponse(url);
+        requester.instances.needingProbe().forEach(this::start);
     }
 
     void start(String url) {
@@ -53,7 +62,9 @@ final class Probes {
         Exchange exchange = new Exchange(requester, url, Call.get("/readyz").toRequest(0), TIMEOUT, requester.closeSignal);
         try (exchange) {
             Response response = exchange.awaitResponse();
-            if (response.status() >= 502 && response.status() <= 504) {
+            if (response.status() == 200) {
+                requester.instances.recordResponse(url);
+            } else if (response.status() >= 502 && response.status() <= 504) {
                 exchange.failInstance();
             }
         } catch (UnavailableException e) {

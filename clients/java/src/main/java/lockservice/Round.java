@@ -84,6 +84,7 @@ final class Round {
         long start = Clock.now();
         long deadline = start + Math.max(wait, retryTimeout);
         long waited = 0;
+        boolean followsFailure = false;
         long backoff = FIRST_BACKOFF;
         int failures = 0;
         for (int attempts = 1; ; attempts++) {
@@ -94,12 +95,13 @@ final class Round {
             LockServiceException failure;
             try {
                 Call.Request next = attempts > 1 && wait > 0 ? first.waitingAtMost(waitLeft) : first;
-                Optional<Response> response = attempt(requester.instances.select(call.route), next, timeout, resendAt);
+                Optional<Response> response = attempt(requester.instances.select(call.route, !followsFailure), next, timeout, resendAt);
                 if (response.isPresent()) {
                     return mayBeApplied ? response.get().asDuplicate() : response.get();
                 }
                 waited += requester.resendInterval;
                 backoff = FIRST_BACKOFF;
+                followsFailure = false;
                 continue;
             } catch (ClientClosedException e) {
                 throw e;
@@ -127,7 +129,10 @@ final class Round {
             if (failure.problem.isStoreFull() && !call.endsLease && !mayBeApplied) {
                 deadline = start + wait;
             }
-            failures += failure.problem.isInstanceFailure() ? 1 : 0;
+            followsFailure = failure.problem.isInstanceFailure();
+            if (followsFailure) {
+                failures++;
+            }
             long retryAfter = requester.retryAfter(failure.problem, failures);
             if (now + retryAfter >= deadline || requester.recordClock.getAsLong() + retryAfter > recordExpiry) {
                 break;
@@ -158,13 +163,20 @@ final class Round {
             }
             Exchange exchange = new Exchange(requester, url, next, timeout, closeSignal);
             Response response = receive(exchange, resendAt);
-            if (response == null || response.status() < 300 || response.status() == 304) {
-                return Optional.ofNullable(response);
+            if (response == null) {
+                return Optional.empty();
+            }
+            if (response.status() < 300 || response.status() == 304) {
+                requester.probes.afterResponse(url);
+                return Optional.of(response);
             }
             if (response.status() == 401 && isFirst && requester.credentials.hasReplaced(exchange.identity())) {
                 continue;
             }
             Problem problem = exchange.rejectedWith(response);
+            if (!problem.isInstanceFailure()) {
+                requester.probes.afterResponse(url);
+            }
             if (problem.isAmbiguous()) {
                 recordUnknownOutcome(exchange);
             }

@@ -72,7 +72,7 @@ class FailoverTest extends TestService {
 
         instances.fail("http://a:1");
 
-        assertEquals("http://b:2", instances.select("/v1/status"));
+        assertEquals("http://b:2", instances.select("/v1/status", true));
     }
 
     @Test

@@ -53,26 +53,6 @@ class RenewalPoolTest extends TestService {
     }
 
     @Test
-    void lateRenewalReplacesTheConnectionsOfBothPoolsOnlyOnce() throws Exception {
-        assertBothPoolsAreReplacedBy(() -> startRenewal(Clock.now(), new CountDownLatch(1)));
-
-        assertEquals(renew(holder), renew(holder));
-    }
-
-    @Test
-    void onlyConnectionOfALateRenewalIsUsedAgain() throws Exception {
-        long first = renew(holder);
-        CountDownLatch respond = new CountDownLatch(1);
-        Background<Long> late = startRenewal(Clock.now(), respond);
-        startRenewal(Clock.FOREVER, new CountDownLatch(1));
-
-        respond.countDown();
-        late.result().get();
-
-        assertEquals(first, renew(holder));
-    }
-
-    @Test
     void renewalsUseTheProxyOnAConnectionOfTheirOwn() throws Exception {
         System.setProperty("http.proxyHost", "127.0.0.1");
         System.setProperty("http.proxyPort", String.valueOf(URI.create(service.url()).getPort()));
@@ -91,11 +71,7 @@ class RenewalPoolTest extends TestService {
 
     /** Sends one background renewal, and returns the {@code value} of its response. */
     static long renew(LockServiceClient client) throws InterruptedException {
-        return renew(client, Clock.FOREVER);
-    }
-
-    private static long renew(LockServiceClient client, long resendAt) throws InterruptedException {
-        return client.requester.sendRenewal(Leases.renewCall(List.of(), null), resendAt).json().path("value").asLong();
+        return client.requester.sendRenewal(Leases.renewCall(List.of(), null), Clock.FOREVER).json().path("value").asLong();
     }
 
     /** The {@code value} of the ordinary response is the client's port, which identifies the connection. */
@@ -115,12 +91,12 @@ class RenewalPoolTest extends TestService {
     }
 
     /** Returns when the renewal has arrived. */
-    private Background<Long> startRenewal(long resendAt, CountDownLatch respond) throws InterruptedException {
+    private Background<Long> startRenewal(CountDownLatch respond) throws InterruptedException {
         nextScript.set(request -> {
             respond.await();
             return null;
         });
-        Background<Long> renewal = inThread(() -> renew(holder, resendAt));
+        Background<Long> renewal = inThread(() -> renew(holder));
         eventually(() -> nextScript.get() == null);
         return renewal;
     }
@@ -128,7 +104,7 @@ class RenewalPoolTest extends TestService {
     /** The renewals get two connections, so that one is idle when the other fails. */
     private void assertBothPoolsAreReplacedBy(Threads.Blocking<?> failure) throws Exception {
         CountDownLatch respond = new CountDownLatch(1);
-        Background<Long> first = startRenewal(Clock.FOREVER, respond);
+        Background<Long> first = startRenewal(respond);
         long second = renew(holder);
         respond.countDown();
         List<Long> before = List.of(first.result().get(), second, call());
