@@ -2,7 +2,6 @@ using LockService.Recipes.Queues;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
-using LockService.Store;
 using LockService.Store.Reads;
 using LockService.Store.Requests;
 using LockService.Store.Sessions;
@@ -155,10 +154,10 @@ public sealed class ReadIsolationTests
         await request();
     }
 
-    private static Task ReadFullBatchAsync(CoordinationInstance instance, CancellationToken cancellationToken = default)
+    private static async Task ReadFullBatchAsync(CoordinationInstance instance, CancellationToken cancellationToken = default)
     {
         string[] paths = [.. Enumerable.Repeat("/missing", 256)];
-        return instance.Get<BatchedReads>().GetDataAsync(instance.Get<SessionManager>().Current, paths, latest: false, cancellationToken);
+        await instance.Get<BatchedReads>().GetDataAsync(instance.Get<SessionManager>().Current, paths, latest: false, cancellationToken);
     }
 
     private static async Task<int> CountRoundTripsAsync(VirtualCluster cluster, Func<Task> request)
