@@ -38,7 +38,7 @@ internal sealed class Acquirer(
             return result;
         }
 
-        await blockers.TrackAfterRejectionAsync(acquisition.Blockers, cancellationToken);
+        await blockers.TrackAfterRejectionAsync(request.Resource, acquisition.Blockers, cancellationToken);
         bool expiredAny = await overdue.TryExpireAsync(acquisition.Blockers, cancellationToken);
         if (!expiredAny)
         {

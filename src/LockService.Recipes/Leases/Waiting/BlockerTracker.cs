@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Leases.Reading;
@@ -21,14 +22,30 @@ internal sealed class BlockerTracker(
     /// <summary>The number of untracked leases that one rejection reads. It keeps a rejection cheap if there are thousands of holders.</summary>
     private const int MaxReadPerRejection = 100;
 
+    /// <summary>The paths of the resources whose leases a rejection is reading.</summary>
+    private readonly ConcurrentDictionary<string, bool> _reading = [];
+
     /// <summary>
     /// Tracks the expiry of the leases that block a request which does not wait, in case their instance has died. The client's next
-    /// attempt continues with further leases, and reads nothing once all are tracked.
+    /// attempt continues with further leases, and reads nothing once all are tracked. For each resource, only one rejection at a time does
+    /// this, because concurrent ones would all read the same leases.
     /// </summary>
-    internal Task TrackAfterRejectionAsync(IEnumerable<string> leases, CancellationToken cancellationToken)
+    internal async Task TrackAfterRejectionAsync(LeaseResource resource, IEnumerable<string> leases, CancellationToken cancellationToken)
     {
-        IEnumerable<string> untracked = leases.Where(lease => !expiryTable.IsTracked(lease));
-        return znodes.StartTrackingAsync(untracked.Take(MaxReadPerRejection), repairsMissing: false, cancellationToken);
+        if (!_reading.TryAdd(resource.Path, true))
+        {
+            return;
+        }
+
+        try
+        {
+            IEnumerable<string> untracked = leases.Where(lease => !expiryTable.IsTracked(lease));
+            await znodes.StartTrackingAsync(untracked.Take(MaxReadPerRejection), repairsMissing: false, cancellationToken);
+        }
+        finally
+        {
+            _reading.TryRemove(resource.Path, out _);
+        }
     }
 
     /// <summary>
@@ -54,7 +71,10 @@ internal sealed class BlockerTracker(
         }
 
         IEnumerable<string> leases = mailbox.Request.Resource.HolderPaths(document);
-        await znodes.StartTrackingAsync(leases, repairsMissing: known is null, CancellationToken.None);
+        await znodes.StartTrackingAsync(leases.Take(LeaseDocument.MaxGrants), repairsMissing: known is null, CancellationToken.None);
+
+        // Reading thousands of leases takes many round trips, so many of them end meanwhile. A repair for each would read the document again.
+        await znodes.StartTrackingAsync(leases.Skip(LeaseDocument.MaxGrants), repairsMissing: false, CancellationToken.None);
         foreach (string lease in leases)
         {
             expiryTable.Prioritize(lease);

@@ -56,15 +56,7 @@ public sealed class BlockerTrackerTests
         {
             await using CoordinationInstance granting = cluster.StartWithoutSweeps();
             await using CoordinationInstance rejecting = cluster.StartWithoutSweeps();
-            var shared = new AcquireOptions
-            {
-                Owner = "reader",
-                Mode = LockMode.Shared,
-                Ttl = s_longTtl,
-            };
-            await Task.WhenAll(
-                Enumerable.Range(0, 250).Select(_ => TestInstances.GrantedAsync(granting.Locks.AcquireAsync("l", shared, default)))
-            );
+            await GrantSharedAsync(granting, holders: 250);
 
             // The first rejection also tracks the 10 holders that it lists.
             int[] trackedAfterEach = [110, 210, 250];
@@ -74,4 +66,37 @@ public sealed class BlockerTrackerTests
                 Assert.Equal(tracked, rejecting.Get<LeaseExpiryTable>().Count);
             }
         });
+
+    [Fact]
+    public Task Concurrent_rejections_do_not_each_read_the_untracked_holders() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance granting = cluster.StartWithoutSweeps();
+            await using CoordinationInstance rejecting = cluster.StartWithoutSweeps(network: network);
+            await GrantSharedAsync(granting, holders: 250);
+            network.Latency = TimeSpan.FromMilliseconds(10);
+            TimeSpan start = cluster.Now;
+
+            AcquireResult[] results = await Task.WhenAll(
+                Enumerable.Range(0, 100).Select(_ => rejecting.Locks.AcquireAsync("l", new() { Owner = "writer" }, default))
+            );
+
+            // With 100 reads for each rejection, they would take over 50 round trips.
+            Assert.All(results, result => Assert.IsType<AcquireResult.Held>(result));
+            Assert.InRange((cluster.Now - start) / (2 * network.Latency), 1, 15);
+        });
+
+    private static async Task GrantSharedAsync(CoordinationInstance instance, int holders)
+    {
+        var shared = new AcquireOptions
+        {
+            Owner = "reader",
+            Mode = LockMode.Shared,
+            Ttl = s_longTtl,
+        };
+        await Task.WhenAll(
+            Enumerable.Range(0, holders).Select(_ => TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", shared, default)))
+        );
+    }
 }
