@@ -127,6 +127,21 @@ public sealed class ReadIsolationTests
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => abandoned);
         });
 
+    [Fact]
+    public Task Cancelled_batch_renewals_stop_reading() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = (await StartAsync(cluster))[0];
+            string[] leases = [.. Enumerable.Range(0, 1_000).Select(number => $"l{number:D22}.x")];
+            using var giveUp = new CancellationTokenSource();
+            Task abandoned = Task.WhenAll(Enumerable.Range(0, 6).Select(_ => instance.BulkLeases.RenewAsync(leases, null, giveUp.Token)));
+
+            await giveUp.CancelAsync();
+
+            Assert.Equal(2, await CountRoundTripsAsync(cluster, () => ReadFullBatchAsync(instance)));
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => abandoned);
+        });
+
     private static async Task<CoordinationInstance[]> StartAsync(VirtualCluster cluster)
     {
         CoordinationInstance[] instances = cluster.StartDistant(count: 2, s_roundTrip.TotalMilliseconds / 2);
