@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using LockService.Api.Limits;
@@ -40,23 +41,21 @@ public sealed class LoadSheddingFilterTests
     [Fact]
     public async Task Request_needs_eight_slots_while_its_clients_writes_are_slow_and_conflict()
     {
-        await using var store = new InMemoryTestServer();
-        using var link = new Link(store.Port);
-        await using InProcessService service = await StartAsync($"127.0.0.1:{link.Port}", TimeSpan.Zero);
+        await using InProcessService service = await StartAsync("", TimeSpan.Zero);
         await service.ReadyAsync();
         FairLimiterSlot[] slots = await OccupyAsync(service, LoadSheddingFilter.Slots - 7);
         (await service.Caller.GetAsync("/v1/locks/report")).Expect(200);
-        CommitPipelines pipelines = service.Services.GetRequiredService<CoordinationInstance>().Get<CommitPipelines>();
-        link.Delay(TimeSpan.FromMilliseconds(110), ProxyDirections.ToClient);
+        CongestionDetector congestion = service.Services.GetRequiredService<CoordinationInstance>().Get<CommitPipelines>().Congestion;
 
-        for (int i = 0; i < 3; i++)
+        await Eventually.TrueAsync("a request is rejected", async () =>
         {
-            await pipelines.CommitAsync(new AtomicWrite($"/{i}").Check("/", version: 17), default);
-        }
+            // The signal ends in real time, so each attempt renews it.
+            congestion.RecordConflict(account: null);
+            congestion.RecordWrite(TimeSpan.FromSeconds(1), backlogHadConflict: true);
+            congestion.RecordWrite(TimeSpan.FromMilliseconds(1), backlogHadConflict: true);
+            return (await service.Caller.GetAsync("/v1/locks/report")).Status == HttpStatusCode.TooManyRequests;
+        });
 
-        // The pipeline can report its last conflict to the writer before it records it.
-        await Eventually.TrueAsync("the writes are congested", () => pipelines.IsCongestedByCurrentAccount);
-        (await service.Caller.GetAsync("/v1/locks/report")).ExpectProblem(429, "overloaded");
         slots[0].Dispose();
         (await service.Caller.GetAsync("/v1/locks/report")).Expect(200);
     }

@@ -6,19 +6,26 @@ using Xunit;
 
 namespace LockService.Store.Tests.Commit;
 
-/// <summary>Tests <see cref="CommitPipelines.IsCongestedByCurrentAccount"/>, on which the load shedder admits fewer requests.</summary>
+/// <summary>Tests <see cref="CongestionDetector"/>, on which the load shedder admits fewer requests.</summary>
 public sealed class CongestionTests
 {
     [Theory]
-    [InlineData(150, true, true)]
-    [InlineData(150, false, false)]
-    [InlineData(4, true, false)]
-    public Task Writes_are_congested_only_if_they_are_slow_and_conflict(int roundTripMs, bool conflict, bool isCongested) =>
+    [InlineData(600, true, 4, true)]
+    [InlineData(600, false, 4, false)]
+    [InlineData(100, true, 4, false)]
+    [InlineData(600, true, 60, false)]
+    public Task Writes_are_congested_only_if_they_were_slow_and_conflicted_and_the_store_is_fast(
+        int writeMs,
+        bool conflict,
+        int laterWriteMs,
+        bool isCongested
+    ) =>
         Scenario.RunAsync(async cluster =>
         {
-            await using CoordinationInstance instance = await StartAsync(cluster, roundTripMs);
-
-            await WriteAsync(instance, conflict);
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = await StartAsync(cluster, network);
+            await WriteAsync(instance, network, writeMs, conflict);
+            await WriteAsync(instance, network, laterWriteMs, conflict: true);
 
             Assert.Equal(isCongested, instance.IsCongestedByCurrentAccount);
         });
@@ -27,49 +34,66 @@ public sealed class CongestionTests
     public Task Congestion_applies_only_to_the_account_whose_writes_conflict() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using CoordinationInstance instance = await StartAsync(cluster, roundTripMs: 150);
-            StoreAccount.Current = "routed";
-            await WriteAsync(instance, conflict: false);
-
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = await StartAsync(cluster, network);
             StoreAccount.Current = "unrouted";
-            await WriteAsync(instance, conflict: true);
-
-            Assert.True(instance.IsCongestedByCurrentAccount);
+            await WriteAsync(instance, network, roundTripMs: 600, conflict: true);
             StoreAccount.Current = "routed";
+            await WriteAsync(instance, network, roundTripMs: 4, conflict: false);
+
             Assert.False(instance.IsCongestedByCurrentAccount);
+            StoreAccount.Current = "unrouted";
+            Assert.True(instance.IsCongestedByCurrentAccount);
         });
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public Task Congestion_ends_with_a_batch_that_has_no_conflict_or_when_writes_stop(bool writesStop) =>
+    [Fact]
+    public Task Congestion_lasts_for_10s_although_writes_are_fast_again() =>
         Scenario.RunAsync(async cluster =>
         {
-            await using CoordinationInstance instance = await StartAsync(cluster, roundTripMs: 150);
-            await WriteAsync(instance, conflict: true);
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = await StartAsync(cluster, network);
+            await WriteAsync(instance, network, roundTripMs: 600, conflict: true);
+
+            for (int second = 0; second <= 10; second++)
+            {
+                await WriteAsync(instance, network, roundTripMs: 4, conflict: true);
+                Assert.Equal(second < 10, instance.IsCongestedByCurrentAccount);
+                await cluster.PassAsync(TimeSpan.FromSeconds(1));
+            }
+        });
+
+    [Fact]
+    public Task Congestion_ends_when_writes_stop() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = await StartAsync(cluster, network);
+            await WriteAsync(instance, network, roundTripMs: 600, conflict: true);
+            await WriteAsync(instance, network, roundTripMs: 4, conflict: true);
             Assert.True(instance.IsCongestedByCurrentAccount);
 
-            await (writesStop ? cluster.PassAsync(TimeSpan.FromSeconds(2.5)) : WriteAsync(instance, conflict: false));
+            await cluster.PassAsync(TimeSpan.FromSeconds(2.5));
 
             Assert.False(instance.IsCongestedByCurrentAccount);
         });
 
-    private static async Task<CoordinationInstance> StartAsync(VirtualCluster cluster, int roundTripMs)
+    /// <summary>Starts an instance whose first writes no longer count as recent.</summary>
+    private static async Task<CoordinationInstance> StartAsync(VirtualCluster cluster, VirtualNetwork network)
     {
-        VirtualNetwork network = cluster.NewNetwork();
         CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
         instance.Get<CommitPipelines>().SimulateHeavyLoad();
-        await WriteAsync(instance, conflict: false);
-        network.Latency = TimeSpan.FromMilliseconds(roundTripMs) / 2;
+        await WriteAsync(instance, network, roundTripMs: 0, conflict: false);
+        await cluster.PassAsync(TimeSpan.FromSeconds(3));
         return instance;
     }
 
-    /// <summary>Writes three resources in turn. With <paramref name="conflict"/>, each write expects a wrong version.</summary>
-    private static async Task WriteAsync(CoordinationInstance instance, bool conflict)
+    /// <summary>Writes three new resources in turn. With <paramref name="conflict"/>, each write expects a wrong version.</summary>
+    private static async Task WriteAsync(CoordinationInstance instance, VirtualNetwork network, int roundTripMs, bool conflict)
     {
+        network.Latency = TimeSpan.FromMilliseconds(roundTripMs) / 2;
         for (int i = 0; i < 3; i++)
         {
-            AtomicWrite write = new AtomicWrite($"/{i}").Check("/", conflict ? 17 : -1);
+            AtomicWrite write = new AtomicWrite($"/{Guid.NewGuid()}").Check("/", conflict ? 17 : -1);
             Assert.Equal(!conflict, (await instance.Get<CommitPipelines>().CommitAsync(write, default)).Committed);
         }
     }
