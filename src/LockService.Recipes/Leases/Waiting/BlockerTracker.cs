@@ -22,30 +22,17 @@ internal sealed class BlockerTracker(
     /// <summary>The number of untracked leases that one rejection reads. It keeps a rejection cheap if there are thousands of holders.</summary>
     private const int MaxReadPerRejection = 100;
 
-    /// <summary>The paths of the resources whose leases a rejection is reading.</summary>
+    /// <summary>The paths of the resources whose untracked leases are being read.</summary>
     private readonly ConcurrentDictionary<string, bool> _reading = [];
 
     /// <summary>
     /// Tracks the expiry of the leases that block a request which does not wait, in case their instance has died. The client's next
-    /// attempt continues with further leases, and reads nothing once all are tracked. For each resource, only one rejection at a time does
-    /// this, because concurrent ones would all read the same leases.
+    /// attempt continues with further leases, and reads nothing once all are tracked.
     /// </summary>
-    internal async Task TrackAfterRejectionAsync(LeaseResource resource, IEnumerable<string> leases, CancellationToken cancellationToken)
+    internal Task TrackAfterRejectionAsync(LeaseResource resource, IEnumerable<string> leases, CancellationToken cancellationToken)
     {
-        if (!_reading.TryAdd(resource.Path, true))
-        {
-            return;
-        }
-
-        try
-        {
-            IEnumerable<string> untracked = leases.Where(lease => !expiryTable.IsTracked(lease));
-            await znodes.StartTrackingAsync(untracked.Take(MaxReadPerRejection), repairsMissing: false, cancellationToken);
-        }
-        finally
-        {
-            _reading.TryRemove(resource.Path, out _);
-        }
+        IEnumerable<string> untracked = leases.Where(lease => !expiryTable.IsTracked(lease));
+        return TrackUnlessReadingAsync(resource, untracked.Take(MaxReadPerRejection), cancellationToken);
     }
 
     /// <summary>
@@ -74,10 +61,31 @@ internal sealed class BlockerTracker(
         await znodes.StartTrackingAsync(leases.Take(LeaseDocument.MaxGrants), repairsMissing: known is null, CancellationToken.None);
 
         // Reading thousands of leases takes many round trips, so many of them end meanwhile. A repair for each would read the document again.
-        await znodes.StartTrackingAsync(leases.Skip(LeaseDocument.MaxGrants), repairsMissing: false, CancellationToken.None);
+        await TrackUnlessReadingAsync(mailbox.Request.Resource, leases.Skip(LeaseDocument.MaxGrants), CancellationToken.None);
         foreach (string lease in leases)
         {
             expiryTable.Prioritize(lease);
+        }
+    }
+
+    /// <summary>
+    /// Tracks the leases, unless another request is doing that for the resource. Concurrent requests would all read the same leases. The
+    /// next rejection or periodic check continues with those that are left.
+    /// </summary>
+    private async Task TrackUnlessReadingAsync(LeaseResource resource, IEnumerable<string> leases, CancellationToken cancellationToken)
+    {
+        if (!_reading.TryAdd(resource.Path, true))
+        {
+            return;
+        }
+
+        try
+        {
+            await znodes.StartTrackingAsync(leases, repairsMissing: false, cancellationToken);
+        }
+        finally
+        {
+            _reading.TryRemove(resource.Path, out _);
         }
     }
 

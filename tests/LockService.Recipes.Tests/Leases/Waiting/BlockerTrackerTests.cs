@@ -87,6 +87,35 @@ public sealed class BlockerTrackerTests
             Assert.InRange((cluster.Now - start) / (2 * network.Latency), 1, 15);
         });
 
+    [Fact]
+    public Task Successive_short_waits_do_not_each_read_the_untracked_holders() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance granting = cluster.StartWithoutSweeps();
+            await GrantSharedAsync(granting, holders: 1_500);
+
+            long oneWait = await BytesReadAsync(waits: 1);
+            long threeWaits = await BytesReadAsync(waits: 3);
+
+            Assert.InRange(threeWaits, oneWait, 1.5 * oneWait);
+
+            async Task<long> BytesReadAsync(int waits)
+            {
+                VirtualNetwork network = cluster.NewNetwork();
+                await using CoordinationInstance waiting = cluster.StartWithoutSweeps(network: network);
+                await waiting.Counters.IncrementAsync("warm-up", new(), default);
+                network.Latency = TimeSpan.FromMilliseconds(10);
+                for (int i = 0; i < waits; i++)
+                {
+                    await waiting.Locks.AcquireAsync("l", new() { Owner = "writer", Wait = TimeSpan.FromMilliseconds(50) }, default);
+                }
+
+                await cluster.PassAsync(TimeSpan.FromSeconds(2));
+                Assert.Equal(1_500, waiting.Get<LeaseExpiryTable>().Count);
+                return network.BytesReceived;
+            }
+        });
+
     private static async Task GrantSharedAsync(CoordinationInstance instance, int holders)
     {
         var shared = new AcquireOptions
@@ -94,6 +123,7 @@ public sealed class BlockerTrackerTests
             Owner = "reader",
             Mode = LockMode.Shared,
             Ttl = s_longTtl,
+            Metadata = new Dictionary<string, string> { ["padding"] = new('x', 1_000) },
         };
         await Task.WhenAll(
             Enumerable.Range(0, holders).Select(_ => TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", shared, default)))
