@@ -49,9 +49,9 @@ public sealed class LoadSheddingFilterTests
 
         await Eventually.TrueAsync("a request is rejected", async () =>
         {
-            // The signal ends in real time, so each attempt renews it.
+            // The signal needs two slow writes that do not overlap, and ends in real time, so each attempt renews it.
             congestion.RecordConflict(account: null);
-            congestion.RecordWrite(TimeSpan.FromSeconds(1), backlogHadConflict: true);
+            congestion.RecordWrite(TimeSpan.FromMilliseconds(501), backlogHadConflict: true);
             congestion.RecordWrite(TimeSpan.FromMilliseconds(1), backlogHadConflict: true);
             return (await service.Caller.GetAsync("/v1/locks/report")).Status == HttpStatusCode.TooManyRequests;
         });

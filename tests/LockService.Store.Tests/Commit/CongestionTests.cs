@@ -13,7 +13,7 @@ public sealed class CongestionTests
     [InlineData(600, true, 4, true)]
     [InlineData(600, false, 4, false)]
     [InlineData(100, true, 4, false)]
-    [InlineData(600, true, 60, false)]
+    [InlineData(600, true, 24, false)]
     public Task Writes_are_congested_only_if_they_were_slow_and_conflicted_and_the_store_is_fast(
         int writeMs,
         bool conflict,
@@ -28,6 +28,24 @@ public sealed class CongestionTests
             await WriteAsync(instance, network, laterWriteMs, conflict: true);
 
             Assert.Equal(isCongested, instance.IsCongestedByCurrentAccount);
+        });
+
+    [Fact]
+    public Task Writes_that_one_pause_of_the_store_delays_together_are_not_congestion() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = await StartAsync(cluster, network);
+            await WriteAsync(instance, network, roundTripMs: 4, conflict: true);
+
+            network.Latency = TimeSpan.FromMilliseconds(600);
+            Task delayed = Task.WhenAll(Enumerable.Range(0, 10).Select(_ => WriteOnceAsync(instance, conflict: true)));
+            await cluster.PassAsync(TimeSpan.FromMilliseconds(100));
+            network.Latency = TimeSpan.Zero;
+            await delayed;
+            await WriteAsync(instance, network, roundTripMs: 4, conflict: true);
+
+            Assert.False(instance.IsCongestedByCurrentAccount);
         });
 
     [Fact]
@@ -72,7 +90,7 @@ public sealed class CongestionTests
             await WriteAsync(instance, network, roundTripMs: 4, conflict: true);
             Assert.True(instance.IsCongestedByCurrentAccount);
 
-            await cluster.PassAsync(TimeSpan.FromSeconds(2.5));
+            await cluster.PassAsync(TimeSpan.FromSeconds(5));
 
             Assert.False(instance.IsCongestedByCurrentAccount);
         });
@@ -83,7 +101,7 @@ public sealed class CongestionTests
         CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
         instance.Get<CommitPipelines>().SimulateHeavyLoad();
         await WriteAsync(instance, network, roundTripMs: 0, conflict: false);
-        await cluster.PassAsync(TimeSpan.FromSeconds(3));
+        await cluster.PassAsync(TimeSpan.FromSeconds(5));
         return instance;
     }
 
@@ -93,8 +111,13 @@ public sealed class CongestionTests
         network.Latency = TimeSpan.FromMilliseconds(roundTripMs) / 2;
         for (int i = 0; i < 3; i++)
         {
-            AtomicWrite write = new AtomicWrite($"/{Guid.NewGuid()}").Check("/", conflict ? 17 : -1);
-            Assert.Equal(!conflict, (await instance.Get<CommitPipelines>().CommitAsync(write, default)).Committed);
+            await WriteOnceAsync(instance, conflict);
         }
+    }
+
+    private static async Task WriteOnceAsync(CoordinationInstance instance, bool conflict)
+    {
+        AtomicWrite write = new AtomicWrite($"/{Guid.NewGuid()}").Check("/", conflict ? 17 : -1);
+        Assert.Equal(!conflict, (await instance.Get<CommitPipelines>().CommitAsync(write, default)).Committed);
     }
 }
