@@ -49,6 +49,22 @@ public sealed class CongestionTests
         });
 
     [Fact]
+    public Task Writes_that_nearly_miss_their_deadline_are_congested_for_a_minute_after_the_last_fast_write() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance instance = await StartAsync(cluster, network);
+
+            await WriteAsync(instance, network, roundTripMs: 2_100, conflict: true);
+            Assert.True(instance.IsCongestedByCurrentAccount);
+
+            network.Latency = TimeSpan.FromMilliseconds(30);
+            await cluster.PassAsync(TimeSpan.FromMinutes(1));
+            await WriteAsync(instance, network, roundTripMs: 2_100, conflict: true);
+            Assert.False(instance.IsCongestedByCurrentAccount);
+        });
+
+    [Fact]
     public Task Congestion_applies_only_to_the_account_whose_writes_conflict() =>
         Scenario.RunAsync(async cluster =>
         {
