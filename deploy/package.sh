@@ -247,7 +247,7 @@ pack() {
 
 dotnet_client() {
   pack Contracts Client
-  add_to_sbom dotnet "$builds/bin/LockService.Client/release_net10.0/LockService.Client.deps.json"
+  add_to_sbom dotnet "$builds/bin/LockService.Client/release/LockService.Client.deps.json"
 }
 
 # The test host contains the service's assemblies, so the SBOM lists the service's dependencies for it.

@@ -24,7 +24,7 @@ fail() {
   exit 1
 }
 
-command -v dotnet > /dev/null || fail "dotnet is not on the PATH. Install the .NET 10 SDK: https://dotnet.microsoft.com/download"
+command -v dotnet > /dev/null || fail "dotnet is not on the PATH. Install the .NET 11 SDK: https://dotnet.microsoft.com/download"
 if [ -n "${ZOOKEEPER_HOME:-}" ]; then
   zk_server=$ZOOKEEPER_HOME/bin/zkServer.sh
 else

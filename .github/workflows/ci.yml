@@ -32,7 +32,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       # macOS and Windows only warn until they have passed once. With continue-on-error on the job, the commit would still be marked as failed.
       - run: dotnet test -p:RunAnalyzers=true
         id: tests
@@ -80,7 +80,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - run: tests/format.sh --check
 
   # The only test with the official base images. tests/run.sh --deploy uses stand-ins.

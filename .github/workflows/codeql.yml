@@ -32,7 +32,7 @@ jobs:
       - uses: actions/setup-dotnet@v5
         if: matrix.language == 'csharp'
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - uses: github/codeql-action/init@v4
         with:
           languages: ${{ matrix.language }}

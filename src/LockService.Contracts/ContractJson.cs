@@ -56,5 +56,5 @@ public static class ContractJson
         };
 
     /// <summary>Returns the serialization metadata of a request or response type.</summary>
-    public static JsonTypeInfo<T> Of<T>() => (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T));
+    public static JsonTypeInfo<T> Of<T>() => Options.GetTypeInfo<T>();
 }

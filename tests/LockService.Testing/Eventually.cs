@@ -53,11 +53,20 @@ public static class Eventually
     {
         ArgumentNullException.ThrowIfNull(task);
         TimeSpan limit = deadline ?? DefaultDeadline;
-        if (await Task.WhenAny(task, Task.Delay(limit, Clock)) != task)
+        if (!await EndsWithinAsync(task, limit))
         {
             throw new TimeoutException($"Not within {limit.TotalSeconds} s: {reason}.");
         }
 
         await task;
+    }
+
+    /// <summary>Returns whether a task ends in time. Neither the timeout nor the task's failure is thrown.</summary>
+    public static async Task<bool> EndsWithinAsync(Task task, TimeSpan limit)
+    {
+        ArgumentNullException.ThrowIfNull(task);
+        await task.WaitAsync(limit, Clock)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        return task.IsCompleted;
     }
 }

@@ -71,6 +71,6 @@ public sealed class Kazoo : IAsyncDisposable
         string? response = await Eventually.CompletesAsync($"kazoo evaluates {expression}", _process.StandardOutput.ReadLineAsync());
         return response is null
             ? throw new InvalidOperationException($"kazoo failed at {expression}; is Debian's package python3-kazoo installed?")
-            : JsonDocument.Parse(response).RootElement;
+            : JsonElement.Parse(response);
     }
 }

@@ -54,7 +54,9 @@ internal static class SettingsSetup
     /// </summary>
     /// <exception cref="OptionsValidationException">One options class is invalid.</exception>
     /// <exception cref="AggregateException">Several are invalid.</exception>
-    internal static void ValidateSettings(this IServiceProvider services) => services.GetRequiredService<IStartupValidator>().Validate();
+    internal static void ValidateSettings(this IServiceProvider services) =>
+        // Every validator is synchronous, so this does not block.
+        services.GetRequiredService<IAsyncStartupValidator>().ValidateAsync().GetAwaiter().GetResult();
 
     internal static T GetOptions<[DynamicallyAccessedMembers(SettingsBinder.Members)] T>(this IServiceProvider services)
         where T : class => services.GetRequiredService<IOptions<T>>().Value;

@@ -107,6 +107,9 @@ internal static class LeasedJob
         }
     }
 
-    private static async Task<bool> CompletesWithinAsync(Task task, TimeSpan time) =>
-        await Task.WhenAny(task, Task.Delay(time, TimeProvider.System)) == task;
+    private static async Task<bool> CompletesWithinAsync(Task task, TimeSpan time)
+    {
+        await task.WaitAsync(time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return task.IsCompleted;
+    }
 }

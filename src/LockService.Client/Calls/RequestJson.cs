@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 using LockService.Contracts;
 
 namespace LockService.Client.Calls;
@@ -11,8 +10,7 @@ internal static class RequestJson
     private static readonly JsonSerializerOptions s_options = CreateOptions();
 
     /// <exception cref="JsonException">A <see cref="JsonText"/> in the body is not exactly one JSON value.</exception>
-    internal static byte[] Serialize<T>(T body) =>
-        JsonSerializer.SerializeToUtf8Bytes(body, (JsonTypeInfo<T>)s_options.GetTypeInfo(typeof(T)));
+    internal static byte[] Serialize<T>(T body) => JsonSerializer.SerializeToUtf8Bytes(body, s_options.GetTypeInfo<T>());
 
     private static JsonSerializerOptions CreateOptions()
     {

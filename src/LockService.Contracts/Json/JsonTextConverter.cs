@@ -15,7 +15,7 @@ internal sealed class JsonTextConverter : JsonConverter<JsonText>
     public override JsonText Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
     {
         // Deserializing as a JsonElement applies the serializer's options inside the value, so duplicate fields are rejected there too.
-        var type = (JsonTypeInfo<JsonElement>)options.GetTypeInfo(typeof(JsonElement));
+        JsonTypeInfo<JsonElement> type = options.GetTypeInfo<JsonElement>();
         byte[] text;
         try
         {

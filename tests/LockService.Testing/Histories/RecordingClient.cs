@@ -100,7 +100,7 @@ public sealed class RecordingClient(ServiceCaller caller, LockHistory history, s
     /// <returns>When the client disconnected, or null if the response arrived first.</returns>
     private async Task<TimeSpan?> HangUpAsync(Task<Reply?> reply, TimeSpan? timeout, CancellationTokenSource hangUp)
     {
-        if (timeout is { } limit && await Task.WhenAny(reply, Task.Delay(limit, TimeProvider.System)) != reply)
+        if (timeout is { } limit && !await Eventually.EndsWithinAsync(reply, limit))
         {
             TimeSpan hungUp = history.Now;
             await hangUp.CancelAsync();

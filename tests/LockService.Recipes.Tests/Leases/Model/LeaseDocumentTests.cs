@@ -69,10 +69,7 @@ public sealed class LeaseDocumentTests
     {
         string written = System.Text.Encoding.UTF8.GetString(Held("old", "next").ToBytes());
 
-        Assert.Equal(
-            ["holders", "waiters"],
-            System.Text.Json.JsonDocument.Parse(written).RootElement.EnumerateObject().Select(member => member.Name)
-        );
+        Assert.Equal(["holders", "waiters"], System.Text.Json.JsonElement.Parse(written).EnumerateObject().Select(member => member.Name));
         Assert.DoesNotContain("held", written, StringComparison.OrdinalIgnoreCase);
         Assert.DoesNotContain("hold", written.Replace("holders", "", StringComparison.Ordinal), StringComparison.OrdinalIgnoreCase);
     }

@@ -16,12 +16,9 @@ public sealed class InstallationTests
     public Task Quick_start_serves_on_localhost_with_the_variables_of_the_SDK_image(string profile) =>
         Shell.RunAsync("quick-start.sh", GetType().Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration, profile);
 
-    [Theory]
+    [Fact]
     [Trait("Category", "Long")]
-    [InlineData("net8.0")]
-    [InlineData("net9.0")]
-    public Task Documented_commands_add_the_client_to_a_project_for_an_older_NET(string framework) =>
-        Shell.RunAsync("dotnet-package.sh", framework);
+    public Task Documented_commands_add_the_NuGet_package_to_a_new_project() => Shell.RunAsync("dotnet-package.sh");
 
     [Fact]
     public Task Helm_renders_the_chart_and_its_ingress_routes_by_resource() => Shell.RunAsync("chart.sh");

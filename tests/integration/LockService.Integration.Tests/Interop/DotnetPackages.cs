@@ -20,7 +20,6 @@ public sealed class DotnetPackages : IAsyncLifetime
         string properties = $"-p:NoBuild=true;{Version};Configuration={configuration};PackageOutputPath={Feed};NuspecOutputPath={_folder}/";
         foreach (string project in (string[])["Contracts", "Client", "TestHost"])
         {
-            // `dotnet pack` would add the target for .NET 8, which has not been built.
             await Tool.RunAsync(
                 "dotnet",
                 "msbuild",

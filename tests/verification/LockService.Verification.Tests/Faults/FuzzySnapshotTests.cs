@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using System.Text.Json;
 using LockService.Testing;
 using LockService.ZooKeeper;
@@ -201,7 +200,7 @@ public sealed class FuzzySnapshotTests(FuzzySnapshotTests.Processes processes) :
         using HttpResponseMessage response = await _service.Http.PostAsJsonAsync(new Uri(path, UriKind.Relative), body);
         string text = await response.Content.ReadAsStringAsync();
         Assert.True(response.IsSuccessStatusCode, $"{path}: {response.StatusCode} {text}");
-        return JsonDocument.Parse(text.Length > 0 ? text : "{}").RootElement;
+        return JsonElement.Parse(text.Length > 0 ? text : "{}");
     }
 
     /// <summary>One server and one instance for all tests, which use different lock names.</summary>

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using LockService.Testing;
@@ -145,7 +144,7 @@ public sealed class StaleFollowerTests(ClusterProbe probe) : IAsyncLifetime
         Array.ForEach([.. _toLeader], link => link.Stall(ProxyDirections.ToClient));
         await change();
         Task<JsonElement> response = ask();
-        await Task.WhenAny(response, Task.Delay(s_silence, TimeProvider.System));
+        await Eventually.EndsWithinAsync(response, s_silence);
         Array.ForEach([.. _toLeader], link => link.Resume());
         return await response;
     }

@@ -1,4 +1,3 @@
-# dotnet-package.sh FRAMEWORK
 # Follows the installation page in a new project, and runs the first example of the package's README.
 # The commands change NuGet's settings and cache, so they get a home directory of their own.
 mkdir -p home/.nuget project
@@ -11,14 +10,12 @@ cat > Program.csproj << END
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
     <OutputType>Exe</OutputType>
-    <TargetFramework>$1</TargetFramework>
-    <!-- Self-contained, so that it runs on that runtime even if it is not installed. -->
-    <SelfContained>true</SelfContained>
+    <TargetFramework>net11.0</TargetFramework>
     <ImplicitUsings>enable</ImplicitUsings>
   </PropertyGroup>
 </Project>
 END
-eval "$(example installation.md '.NET 8 and 9')"
+eval "$(example installation.md 'The NuGet package')"
 awk 'inside && /^```/ { exit } inside; /^```csharp/ { inside = 1 }' "$NUGET_PACKAGES/lockservice.client/$VERSION/README.md" > Program.cs
 
 export LOCKSERVICE_URL=http://127.0.0.1:$PORT

@@ -137,7 +137,7 @@ public sealed class DeposedLeaderTests
             await trial.Change();
 
             Task sync = witness.SyncAsync("/");
-            if (await Task.WhenAny(sync, Task.Delay(s_sync, TimeProvider.System)) != sync || !sync.IsCompletedSuccessfully)
+            if (!await Eventually.EndsWithinAsync(sync, s_sync) || !sync.IsCompletedSuccessfully)
             {
                 return null;
             }

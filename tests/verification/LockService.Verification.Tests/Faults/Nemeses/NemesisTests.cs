@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using LockService.Testing;
 using LockService.Verification.Tests.Faults.Clusters;
 using LockService.Verification.Tests.Faults.Directed;
@@ -57,7 +56,7 @@ public sealed class NemesisTests(ClusterProbe probe)
                 probe.Cluster.ZooKeeper.Servers.Count(server => server.IsFrozen) == 2
             );
             create = client.CreateAsync("/no-quorum");
-            Assert.NotEqual(create, await Task.WhenAny(create, Task.Delay(TimeSpan.FromMilliseconds(300), TimeProvider.System)));
+            Assert.False(await Eventually.EndsWithinAsync(create, TimeSpan.FromMilliseconds(300)));
         });
         await create;
         Assert.NotNull(await client.ExistsAsync("/no-quorum"));

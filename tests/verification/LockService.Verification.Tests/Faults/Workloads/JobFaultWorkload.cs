@@ -129,7 +129,7 @@ internal sealed class JobFaultWorkload(FaultCluster cluster, long start, int see
             ["run", job, "--once-per", $"{period.TotalSeconds}s", "--ttl", "12s", "--", "sh", "-c", Job, notes, id, steps, ending]
         );
         Task<int> exit = lockctl.EndAsync();
-        if (await Task.WhenAny(exit, Task.Delay(untilKilled, TimeProvider.System)) != exit)
+        if (!await Eventually.EndsWithinAsync(exit, untilKilled))
         {
             await lockctl.SignalAsync("KILL");
         }
