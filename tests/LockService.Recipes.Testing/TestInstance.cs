@@ -1,5 +1,6 @@
 using LockService.Recipes.Counters;
 using LockService.Recipes.Elections;
+using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Termination;
 using LockService.Recipes.Leases.Tracking;
 using LockService.Recipes.Locks;

@@ -1,6 +1,5 @@
 using LockService.Recipes.Counters;
 using LockService.Recipes.Leases;
-using LockService.Recipes.Locks;
 using LockService.Recipes.Queues;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;

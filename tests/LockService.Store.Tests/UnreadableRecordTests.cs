@@ -14,6 +14,7 @@ using LockService.Simulation;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Documents;
 using LockService.Store.Idempotency;
+using LockService.Store.Reads;
 using LockService.Store.Requests;
 using LockService.Store.Sweeping;
 using LockService.ZooKeeper;

@@ -8,6 +8,7 @@ using LockService.Api.Responses;
 using LockService.Contracts.Counters;
 using LockService.Recipes.Counters;
 using LockService.Store.Documents;
+using LockService.Store.Reads;
 using LockService.Store.Requests;
 using Microsoft.AspNetCore.Http.HttpResults;
 

@@ -3,7 +3,6 @@ using LockService.Api.Locks;
 using LockService.Api.Responses;
 using LockService.Contracts.Leases;
 using LockService.Recipes.Leases;
-using LockService.Recipes.Locks;
 
 namespace LockService.Api.Leases;
 

@@ -11,6 +11,7 @@ using LockService.Contracts.Locks;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Locks;
 using LockService.Store.Feeds;
+using LockService.Store.Reads;
 using LockService.Store.Requests;
 using Microsoft.AspNetCore.Http.HttpResults;
 

@@ -2,7 +2,7 @@ using LockService.Api.Http;
 using LockService.Api.Responses;
 using LockService.Contracts.Locks;
 using LockService.Recipes.Leases;
-using LockService.Store.Requests;
+using LockService.Store.Reads;
 
 namespace LockService.Api.Locks;
 

@@ -5,7 +5,7 @@ using LockService.Api.Limits;
 using LockService.Api.Principals;
 using LockService.Api.Problems;
 using LockService.Contracts;
-using LockService.Store.Requests;
+using LockService.Store.Reads;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.Extensions.Primitives;
 using Microsoft.OpenApi;

@@ -1,5 +1,5 @@
 using LockService.Contracts;
-using LockService.Store.Requests;
+using LockService.Store.Reads;
 
 namespace LockService.Api.Responses;
 

@@ -9,6 +9,7 @@ using LockService.Store.Commit;
 using LockService.Store.Documents;
 using LockService.Store.Feeds;
 using LockService.Store.Idempotency;
+using LockService.Store.Reads;
 using LockService.Store.Requests;
 using LockService.Store.Transactions;
 

@@ -1,7 +1,6 @@
 using LockService.Recipes.Leases.Model;
 using LockService.Store;
 using LockService.Store.Reads;
-using LockService.Store.Requests;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Preview.Groups;

@@ -5,6 +5,7 @@ using LockService.Recipes.Locks;
 using LockService.Store;
 using LockService.Store.Commit;
 using LockService.Store.Feeds;
+using LockService.Store.Reads;
 using LockService.Store.Requests;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -59,6 +59,7 @@ internal static class LeaseRegistration
         services.AddSingleton<RejectionBuilder>();
         services.AddSingleton<Renewer>();
         services.AddSingleton<ForceRelease>();
+        services.AddRecipe<BulkLeaseRecipe>();
         services.AddSingleton(typeof(LeaseFeeds<>));
         foreach (LeaseKind kind in LeaseKind.All)
         {

@@ -5,9 +5,5 @@ namespace LockService.Recipes.Locks;
 /// <summary>Registers the components of locks.</summary>
 internal static class LockRegistration
 {
-    internal static void AddLocks(this IServiceCollection services)
-    {
-        services.AddRecipe<LockRecipe>();
-        services.AddRecipe<BulkLeaseRecipe>();
-    }
+    internal static void AddLocks(this IServiceCollection services) => services.AddRecipe<LockRecipe>();
 }

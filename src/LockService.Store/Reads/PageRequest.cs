@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using LockService.Store.Requests;
 using LockService.ZooKeeper;
 
 namespace LockService.Store.Reads;

@@ -1,7 +1,7 @@
 using LockService.Api.Http;
 using LockService.Api.Limits;
 using LockService.Api.Requests;
-using LockService.Store.Requests;
+using LockService.Store.Reads;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;

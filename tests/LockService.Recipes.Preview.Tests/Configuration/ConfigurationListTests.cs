@@ -3,7 +3,7 @@ using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Simulation;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Documents;
-using LockService.Store.Requests;
+using LockService.Store.Reads;
 using Xunit;
 
 namespace LockService.Recipes.Preview.Tests.Configuration;

@@ -6,7 +6,7 @@ using LockService.Recipes.Preview.Transactions;
 using LockService.Recipes.Testing;
 using LockService.Simulation;
 using LockService.Store.Documents;
-using LockService.Store.Requests;
+using LockService.Store.Reads;
 using LockService.Testing;
 using Xunit;
 using static LockService.Recipes.Preview.Tests.Configuration.TextValues;

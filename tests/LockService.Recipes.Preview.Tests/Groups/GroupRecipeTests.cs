@@ -6,7 +6,7 @@ using LockService.Recipes.Testing;
 using LockService.Simulation;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Feeds;
-using LockService.Store.Requests;
+using LockService.Store.Reads;
 using LockService.Testing;
 using Xunit;
 using static LockService.Recipes.Testing.TestGroups;

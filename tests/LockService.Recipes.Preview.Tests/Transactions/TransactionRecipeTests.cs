@@ -10,7 +10,7 @@ using LockService.Simulation;
 using LockService.Simulation.Scenarios;
 using LockService.Store;
 using LockService.Store.Documents;
-using LockService.Store.Requests;
+using LockService.Store.Reads;
 using LockService.Testing;
 using Xunit;
 using static LockService.Recipes.Testing.TestTransactions;

@@ -3,7 +3,7 @@ using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store;
 using LockService.Store.Documents;
-using LockService.Store.Requests;
+using LockService.Store.Reads;
 using LockService.Testing;
 using Xunit;
 using static LockService.Recipes.Tests.Counters.CounterCalls;

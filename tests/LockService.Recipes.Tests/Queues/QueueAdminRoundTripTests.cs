@@ -2,6 +2,7 @@ using LockService.Recipes.Leases;
 using LockService.Recipes.Queues;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
+using LockService.Store.Reads;
 using LockService.Store.Requests;
 using Xunit;
 using static LockService.Recipes.Tests.Queues.QueueSteps;

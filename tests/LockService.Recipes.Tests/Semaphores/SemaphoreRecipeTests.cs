@@ -4,6 +4,7 @@ using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Documents;
 using LockService.Store.Feeds;
+using LockService.Store.Reads;
 using LockService.Store.Requests;
 using LockService.Testing;
 using Xunit;

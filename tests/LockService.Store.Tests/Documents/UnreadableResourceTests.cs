@@ -6,7 +6,7 @@ using LockService.Recipes.Testing;
 using LockService.Simulation;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Documents;
-using LockService.Store.Requests;
+using LockService.Store.Reads;
 using LockService.Store.Sessions;
 using LockService.Store.Sweeping;
 using LockService.Testing;

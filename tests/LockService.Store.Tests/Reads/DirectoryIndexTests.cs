@@ -7,7 +7,6 @@ using LockService.Simulation;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Documents;
 using LockService.Store.Reads;
-using LockService.Store.Requests;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Microsoft.Extensions.Logging.Abstractions;

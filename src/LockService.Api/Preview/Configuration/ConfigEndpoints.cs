@@ -13,7 +13,7 @@ using LockService.Recipes.Preview.Configuration;
 using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Store.Documents;
 using LockService.Store.Feeds;
-using LockService.Store.Requests;
+using LockService.Store.Reads;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.Preview.Configuration;

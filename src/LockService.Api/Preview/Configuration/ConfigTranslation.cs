@@ -8,7 +8,7 @@ using LockService.Contracts;
 using LockService.Contracts.Preview.Configuration;
 using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Store;
-using LockService.Store.Requests;
+using LockService.Store.Reads;
 
 namespace LockService.Api.Preview.Configuration;
 

@@ -11,7 +11,7 @@ using LockService.Contracts.Preview.Groups;
 using LockService.Recipes.Preview.Groups;
 using LockService.Store;
 using LockService.Store.Feeds;
-using LockService.Store.Requests;
+using LockService.Store.Reads;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.Preview.Groups;

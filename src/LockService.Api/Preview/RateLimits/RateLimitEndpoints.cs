@@ -8,7 +8,7 @@ using LockService.Api.Settings;
 using LockService.Contracts.Preview.RateLimits;
 using LockService.Recipes.Preview.RateLimits;
 using LockService.Store.Documents;
-using LockService.Store.Requests;
+using LockService.Store.Reads;
 using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace LockService.Api.Preview.RateLimits;

@@ -2,7 +2,6 @@ using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
 using LockService.Store.Documents;
 using LockService.Store.Reads;
-using LockService.Store.Requests;
 
 namespace LockService.Recipes.Leases.Reading;
 

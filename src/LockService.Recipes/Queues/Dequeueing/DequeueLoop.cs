@@ -297,7 +297,7 @@ internal sealed class DequeueLoop(
     {
         foreach (PendingDequeue request in requests)
         {
-            request.Slot?.Dispose();
+            request.Context.ReleaseWorkSlot();
         }
     }
 

@@ -30,9 +30,6 @@ internal sealed class PendingDequeue(
     /// <summary>Once this is cancelled, the request fails instead of waiting for a message.</summary>
     internal CancellationToken Draining { get; init; }
 
-    /// <summary>The request's <see cref="RequestContext.WorkSlot"/>, which the loop returns if it has no message for the request.</summary>
-    internal IDisposable? Slot { get; } = RequestContext.Current.WorkSlot;
-
     /// <summary>The request's trace activity; null if it is not sampled.</summary>
     internal Activity? Caller { get; } = Tracing.Caller;
 

@@ -2,7 +2,7 @@ using LockService.Recipes.Queues.Expiry;
 using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
 using LockService.Store.Instances;
-using LockService.Store.Requests;
+using LockService.Store.Reads;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Queues.Listing;

@@ -6,7 +6,6 @@ using LockService.Store;
 using LockService.Store.Background;
 using LockService.Store.Instances;
 using LockService.Store.Reads;
-using LockService.Store.Requests;
 using LockService.Store.Sessions;
 using LockService.ZooKeeper;
 

@@ -3,6 +3,7 @@ using LockService.Recipes.Leases.Reading;
 using LockService.Recipes.Locks;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
+using LockService.Store.Reads;
 using LockService.Store.Requests;
 using LockService.Testing;
 using Xunit;

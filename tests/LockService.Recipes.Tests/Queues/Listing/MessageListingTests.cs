@@ -1,6 +1,6 @@
 using LockService.Recipes.Queues;
 using LockService.Simulation.Scenarios;
-using LockService.Store.Requests;
+using LockService.Store.Reads;
 using Xunit;
 using static LockService.Recipes.Tests.Queues.QueueSteps;
 

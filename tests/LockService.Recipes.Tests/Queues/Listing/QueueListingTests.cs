@@ -3,7 +3,7 @@ using LockService.Recipes.Queues.Listing;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Testing;
 using LockService.Store.Documents;
-using LockService.Store.Requests;
+using LockService.Store.Reads;
 using LockService.Testing;
 using Xunit;
 

@@ -1,4 +1,4 @@
-namespace LockService.Recipes.Locks;
+namespace LockService.Recipes.Leases;
 
 /// <summary>The result of a batch release.</summary>
 /// <param name="Released">The number of leases that were released.</param>

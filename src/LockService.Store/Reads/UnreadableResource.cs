@@ -1,4 +1,4 @@
-namespace LockService.Store.Requests;
+namespace LockService.Store.Reads;
 
 /// <summary>A resource whose znode this version cannot read, because another program or a newer version wrote it.</summary>
 /// <param name="Name">The name of the resource.</param>

@@ -1,6 +1,5 @@
 using LockService.Recipes.Counters;
 using LockService.Recipes.Leases;
-using LockService.Recipes.Locks;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store;
@@ -8,7 +7,7 @@ using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
 
-namespace LockService.Recipes.Tests.Locks;
+namespace LockService.Recipes.Tests.Leases;
 
 /// <summary>
 /// Tests how <see cref="BulkLeaseRecipe"/> renews and releases many leases of all kinds in one call.

@@ -1,6 +1,4 @@
-using LockService.Recipes.Leases;
-
-namespace LockService.Recipes.Locks;
+namespace LockService.Recipes.Leases;
 
 /// <summary>The result of a batch renewal.</summary>
 /// <param name="Renewed">The renewed leases, in the order of the request.</param>

@@ -1,4 +1,4 @@
-namespace LockService.Store.Requests;
+namespace LockService.Store.Reads;
 
 /// <summary>A page of a list.</summary>
 /// <param name="Items">The items in the order of the list.</param>

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Holding;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
@@ -9,7 +8,7 @@ using LockService.Store;
 using LockService.Store.Commit;
 using LockService.Store.Feeds;
 
-namespace LockService.Recipes.Locks;
+namespace LockService.Recipes.Leases;
 
 /// <summary>
 /// Renews or releases many leases of any kind in one call, for example all leases of a process. Each lease is treated as in a
