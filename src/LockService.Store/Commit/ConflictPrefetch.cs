@@ -101,7 +101,6 @@ internal sealed class ConflictPrefetch
                 WriteOperation.Delete deletion => Compare(node, deletion.Version),
                 WriteOperation.SetData change => Compare(node, change.Version),
                 WriteOperation.Check check => Compare(node, check.Version),
-                _ => null,
             };
             if (error != ErrorCode.Ok)
             {

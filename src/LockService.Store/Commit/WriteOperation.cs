@@ -3,7 +3,7 @@ using LockService.ZooKeeper;
 namespace LockService.Store.Commit;
 
 /// <summary>One operation of an <see cref="AtomicWrite"/>, with the size of its data.</summary>
-internal abstract record WriteOperation(string Path, int DataBytes)
+internal closed record WriteOperation(string Path, int DataBytes)
 {
     /// <summary>Set when the operation is added to a write.</summary>
     internal QuotaCharge Charge { get; set; }
