@@ -220,7 +220,7 @@ public sealed class ReadIsolationTests
     /// <summary>Sets the ambient state that the API gives a renewal or release.</summary>
     private static async Task AsHolderAsync(string account, Func<Task> request)
     {
-        RequestContext.Current = new(account) { IsHolder = true };
+        RequestContext.Current = new(account) { Class = RequestClass.Holder };
         await request();
     }
 

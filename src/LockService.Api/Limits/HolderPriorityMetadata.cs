@@ -7,13 +7,15 @@ namespace LockService.Api.Limits;
 /// Marks an endpoint that only renews or releases existing leases. A rejected or late renewal would cost the client its lease, so each
 /// stage of admission keeps such requests apart from new work (<see cref="RequestContext.IsHolder"/>).
 /// </summary>
-internal sealed record HolderPriorityMetadata;
+internal sealed record HolderPriorityMetadata(RequestClass Class);
 
 /// <summary>Adds <see cref="HolderPriorityMetadata"/> to an endpoint.</summary>
 internal static class HolderPriorityExtensions
 {
-    internal static RouteHandlerBuilder WithHolderPriority(this RouteHandlerBuilder endpoint) =>
-        endpoint.WithMetadata(new HolderPriorityMetadata()).AddEndpointFilter(ProtectConnectionAsync);
+    internal static RouteHandlerBuilder WithHolderPriority(
+        this RouteHandlerBuilder endpoint,
+        RequestClass requestClass = RequestClass.Holder
+    ) => endpoint.WithMetadata(new HolderPriorityMetadata(requestClass)).AddEndpointFilter(ProtectConnectionAsync);
 
     /// <summary>
     /// Keeps a flood of new connections from evicting the request's connection. A filter runs after the body has arrived and before the

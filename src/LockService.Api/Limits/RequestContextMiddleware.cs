@@ -19,7 +19,7 @@ internal sealed class RequestContextMiddleware(RequestDelegate next, IOptionsMon
         RequestContext.Current = new(CallerAddress.NameOf(context), hasAccount: isPrincipal || percent < 100)
         {
             SharePercent = percent,
-            IsHolder = context.GetEndpoint()?.Metadata.GetMetadata<HolderPriorityMetadata>() is not null,
+            Class = context.GetEndpoint()?.Metadata.GetMetadata<HolderPriorityMetadata>()?.Class ?? RequestClass.NewWork,
         };
         return next(context);
     }

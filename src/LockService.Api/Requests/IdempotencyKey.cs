@@ -170,10 +170,13 @@ internal static class IdempotencyKeyExtensions
     /// Declares a write that only renews or ends leases (see <see cref="HolderPriorityMetadata"/>). It is safe to repeat, so it ignores an
     /// idempotency key, but accepts one so that a client can send a key with every write.
     /// </summary>
-    internal static RouteHandlerBuilder AsRenewalOrRelease(this RouteHandlerBuilder endpoint) =>
+    internal static RouteHandlerBuilder AsRenewalOrRelease(
+        this RouteHandlerBuilder endpoint,
+        RequestClass requestClass = RequestClass.Holder
+    ) =>
         endpoint
             .WithCommandProblems()
             .WithProblems(ProblemKind.OutcomeUnknown)
             .WithMetadata(new IdempotencyKeyMetadata(), s_parameter)
-            .WithHolderPriority();
+            .WithHolderPriority(requestClass);
 }

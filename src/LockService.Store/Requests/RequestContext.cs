@@ -41,8 +41,11 @@ public sealed record RequestContext
     /// <summary>The percentage of the instance's waiters, connections and unread responses that the client may use.</summary>
     public int SharePercent { get; init; } = 100;
 
-    /// <summary>Whether the request only renews or ends leases. It then waits in no queue behind new work.</summary>
-    public bool IsHolder { get; init; }
+    /// <summary>What the request does to leases.</summary>
+    public RequestClass Class { get; init; }
+
+    /// <summary>Whether the request only renews or ends leases. Each stage of admission keeps it apart from new work.</summary>
+    public bool IsHolder => Class != RequestClass.NewWork;
 
     /// <summary>The request's slot in the limit on new work, or null if it has none.</summary>
     public IDisposable? WorkSlot { get; init; }

@@ -60,7 +60,7 @@ public sealed class RequestBytesLimiterTests : IAsyncLifetime
         context.SetEndpoint(
             endpoints.Single(endpoint => endpoint.Metadata.GetMetadata<IEndpointNameMetadata>()?.EndpointName == "publishOnce")
         );
-        RequestContext.Current = new(Client) { IsHolder = true };
+        RequestContext.Current = new(Client) { Class = RequestClass.Holder };
 
         await JsonBodyBinder.ReadAsync<PublishRequest>(context, new RequestErrors(), new RequestedResources());
 

@@ -117,7 +117,7 @@ internal sealed class Caller(Scheduler scheduler, Machine outside, Func<IReadOnl
             instance.Serving++;
 
             // No guarantee may depend on the queue that a read waits in, so any request can be a holder's.
-            RequestContext.Current = RequestContext.Current with { IsHolder = Operations % 2 == 0 };
+            RequestContext.Current = RequestContext.Current with { Class = (RequestClass)(Operations % 4) };
             Response<T> given = await ExecuteAsync(() => call(instance.Coordination, aborted.Token), aborted.Token);
             instance.Serving--;
             scheduler.After(Latency(), () => response.TrySetResult(fate == CallFate.Unanswered ? default : given));
