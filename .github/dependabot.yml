@@ -2,15 +2,21 @@
 version: 2
 updates:
   - package-ecosystem: nuget
-    directories: [/]
+    directories: [/, /examples/aspnetcore/*]
     schedule: { interval: monthly }
     cooldown: { default-days: 7 }
     groups: { nuget: { patterns: ["*"] } }
+    ignore:
+      # From version 9 on, its license charges companies a fee.
+      - { dependency-name: JsonSchema.Net, versions: [">= 9"] }
   - package-ecosystem: npm
     directories: [/clients/typescript, /tests/integration/LockService.Integration.Tests/Interop/Clients]
     schedule: { interval: monthly }
     cooldown: { default-days: 7 }
     groups: { npm: { patterns: ["*"] } }
+    ignore:
+      # openapi-typescript needs the compiler API of TypeScript 6, which has this name. TypeScript 7 is installed as @typescript/native.
+      - { dependency-name: typescript, update-types: ["version-update:semver-major"] }
   - package-ecosystem: maven
     directories: [/clients/java]
     schedule: { interval: monthly }

@@ -1,22 +1,15 @@
 #!/usr/bin/env bash
 # Runs `dotnet test` as a new user might: in a fresh copy, with exactly the SDK that global.json names, behind a proxy, and with the
-# variables of Microsoft's SDK image and of a developer's shell. `tests/prerequisites.sh --long` installs that SDK.
+# variables of Microsoft's SDK image and of a developer's shell. The dev container has that SDK; elsewhere, install it beside yours.
 #
 #   tests/oldest-sdk.sh [OPTION...]     the options go to `dotnet test`
 set -euo pipefail
 
 cd "$(dirname "$0")/.."
-export DOTNET_ROOT=$PWD/artifacts/runtimes/dotnet/lib/dotnet
-export PATH=$DOTNET_ROOT:$PATH
-version=$(jq -r .sdk.version global.json)
-if [[ $(dotnet --version) != "$version" ]]; then
-  echo "SDK $version is not in $DOTNET_ROOT. Run tests/prerequisites.sh --long." >&2
-  exit 1
-fi
-
 copy=$(mktemp -d)
 trap 'rm -rf "$copy"' EXIT
 git ls-files -z --cached --others --exclude-standard | tar --null -T - -c | tar -C "$copy" -x
+jq '.sdk.rollForward = "disable"' global.json > "$copy/global.json"
 cd "$copy"
 
 # Nothing listens at the proxy's address, so the packages are downloaded first.

@@ -61,6 +61,9 @@ public sealed class InstallationTests
     public Task Test_script_exits_with_the_verdict_of_its_summary_and_announces_what_it_leaves_out() => Shell.RunAsync("test-verdict.sh");
 
     [Fact]
+    public Task Prerequisites_replace_a_tool_of_the_wrong_version_and_keep_the_others() => Shell.RunAsync("prerequisites.sh");
+
+    [Fact]
     public Task Setting_the_repository_address_leaves_no_placeholder() => Shell.RunAsync("set-repository.sh");
 
     [Fact]

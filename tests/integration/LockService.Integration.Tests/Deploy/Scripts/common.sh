@@ -39,6 +39,13 @@ copy_repository() {
   git -C "$REPOSITORY" ls-files -z --cached --others --exclude-standard | tar -C "$REPOSITORY" --null -T - -c | tar -C "$1" -x
 }
 
+# stand_in FILE COMMANDS: writes a script that takes the place of a program.
+stand_in() {
+  mkdir -p "$(dirname "$1")"
+  printf '#!/usr/bin/env bash\n%s\n' "$2" > "$1"
+  chmod +x "$1"
+}
+
 # Prints the URL of the Debian archive that this machine uses.
 debian_archive() {
   # shellcheck disable=SC2016 # apt-get expands REPO_URI.

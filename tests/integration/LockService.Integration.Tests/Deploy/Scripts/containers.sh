@@ -40,8 +40,8 @@ debian() {
   podman import --quiet image.tar "$1"
 }
 
-# stand_in STAGE NAME
-stand_in() {
+# stand_in_image STAGE NAME
+stand_in_image() {
   podman build --quiet --pull-never --network none --file "$SCRIPTS/stand-ins.Dockerfile" --target "$1" --tag "$2" context
 }
 
@@ -52,10 +52,10 @@ dotnet_root=$(dirname "$(readlink -f "$(command -v dotnet)")")
 mkdir context
 echo app:x:1654:1654::/:/bin/false > context/passwd
 cp "$SCRIPTS/zookeeper-entrypoint.sh" "$REPOSITORY"/artifacts/zookeeper/*.jar context
-stand_in sdk "$(grep -om 1 '[^ ]*/sdk:[^ ]*' "$REPOSITORY/Dockerfile")"
+stand_in_image sdk "$(grep -om 1 '[^ ]*/sdk:[^ ]*' "$REPOSITORY/Dockerfile")"
 base_image=$(grep -om 1 '[^ ]*/runtime-deps:[^ ]*' "$REPOSITORY/Dockerfile")
-stand_in runtime-deps "$base_image"
-stand_in zookeeper "$(grep -om 1 'zookeeper:[0-9.]\+' "$REPOSITORY/deploy/compose.yaml")"
+stand_in_image runtime-deps "$base_image"
+stand_in_image zookeeper "$(grep -om 1 'zookeeper:[0-9.]\+' "$REPOSITORY/deploy/compose.yaml")"
 
 # build_image OPTION...: builds the Dockerfile with this machine's SDK and NuGet settings. They are mounted, so they end up in no image.
 build_image() {

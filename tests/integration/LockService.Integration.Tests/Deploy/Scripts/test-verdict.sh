@@ -2,13 +2,6 @@
 mkdir -p tests bin
 cp "$REPOSITORY"/tests/{run,summary}.sh tests
 
-# stand_in FILE COMMANDS
-stand_in() {
-  mkdir -p "$(dirname "$1")"
-  printf '#!/usr/bin/env bash\n%s\n' "$2" > "$1"
-  chmod +x "$1"
-}
-
 for program in bin/dotnet bin/unshare tests/prerequisites.sh tests/build-native.sh; do
   stand_in "$program" true
 done

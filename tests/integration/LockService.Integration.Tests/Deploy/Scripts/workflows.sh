@@ -1,6 +1,9 @@
 cd "$REPOSITORY" || exit
 actionlint .github/workflows/*.yml
 
+# The nightly workflow runs tests/oldest-sdk.sh in the dev container.
+grep -F "/sdk:$(jq -r .sdk.version global.json) " .devcontainer/Dockerfile
+
 # Every part of the integration tier has a job.
 parts=$(sed -n '/^part_of/,/^}/s/.* echo \(.*\) ;;/\1/p' tests/run.sh | sort)
 [[ -n $parts ]]
