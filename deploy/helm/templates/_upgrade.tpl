@@ -20,8 +20,8 @@ Rejects an upgrade whose pods could not safely run beside the current ones. It r
 {{- end }}
 {{- end }}
 
-{{- /* The chart's label also finds the instances after a change of nameOverride. */}}
-{{- if regexMatch (printf "^%s-[0-9]" $.Chart.Name) (get $labels "helm.sh/chart") }}
+{{- /* The chart's label also finds the instances after a change of nameOverride. The dot excludes an alias such as NAME-2. */}}
+{{- if regexMatch (printf "^%s-[0-9]+[.]" $.Chart.Name) (get $labels "helm.sh/chart") }}
 {{- $env := dict }}
 {{- range $pod.spec.containers }}{{ if eq .name "lockservice" }}
 {{- range .env }}{{ $_ := set $env (lower .name | trimPrefix "lockservice__") (.value | default "") }}{{ end }}
@@ -51,7 +51,7 @@ chroot, because an instance checks that all its servers have the same data.
 {{- $shared := false }}
 {{- range $before.hosts }}{{ if has . $after.hosts }}{{ $shared = true }}{{ end }}{{ end }}
 {{- if or (not $shared) (ne $before.path $after.path) }}
-{{- fail (printf "%s uses %s on %s, but the new pods would use %s on %s. Both would grant the same lock. Undo the change of settings.Root, settings.ZooKeeper, nameOverride or fullnameOverride. To move to another store, first scale the instances to 0; see docs/operations/backup-and-restore.md#migrate-between-stores." .pod $before.path (join "," $before.hosts) $after.path (join "," $after.hosts)) }}
+{{- fail (printf "%s uses %s on %s, but the new pods would use %s on %s. Both would grant the same lock. Undo the change of settings.Root, settings.ZooKeeper, nameOverride or fullnameOverride. If these are new names for the same ensemble, first upgrade with a settings.ZooKeeper that lists both the old and the new names. To move to another store, first scale the instances to 0; see docs/operations/backup-and-restore.md#migrate-between-stores." .pod $before.path (join "," $before.hosts) $after.path (join "," $after.hosts)) }}
 {{- end }}
 {{- end }}
 

@@ -4,6 +4,7 @@
 #   use-password.sh PASSWORD_FILE /docker-entrypoint.sh zkServer.sh start-foreground
 #
 # ZooKeeper reads passwords only from a JAAS file, so the script writes one. The server's settings decide who must log in.
+# The entry "Client" is for zkCli.sh in the same container.
 set -eu
 
 fail() { echo "$1 Create the Secret with: openssl rand -hex 32 | kubectl create secret generic NAME --from-file=password=/dev/stdin" >&2; exit 1; }
@@ -25,6 +26,7 @@ module=org.apache.zookeeper.server.auth.DigestLoginModule
 Server { $module required user_lockservice="$password"; };
 QuorumServer { $module required user_lockservice="$password"; };
 QuorumLearner { $module required username="lockservice" password="$password"; };
+Client { $module required username="lockservice" password="$password"; };
 END
 
 export JVMFLAGS="${JVMFLAGS:-} -Djava.security.auth.login.config=$jaas"

@@ -117,6 +117,9 @@ public sealed class NginxTests(ProxiedService service) : IClassFixture<ProxiedSe
         Assert.DoesNotContain("SECRET", nginx.Log, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public Task Daemon_closes_the_output_of_its_caller() => Shell.RunAsync("nginx-daemon.sh");
+
     /// <summary>For 502, the instance dies before it responds.</summary>
     [Theory]
     [InlineData("POST", 502, 1)]

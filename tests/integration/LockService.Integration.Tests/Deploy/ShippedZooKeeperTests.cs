@@ -15,5 +15,8 @@ public sealed class ShippedZooKeeperTests
     public Task Server_without_data_starts_only_with_a_leader_or_when_all_servers_are_new() => Shell.RunAsync("wait-for-data.sh");
 
     [Fact]
+    public Task Compose_reports_a_directory_in_place_of_the_script() => Shell.RunAsync("compose-script.sh");
+
+    [Fact]
     public Task Client_or_server_without_the_password_gets_no_data() => Shell.RunAsync("zookeeper-password.sh");
 }

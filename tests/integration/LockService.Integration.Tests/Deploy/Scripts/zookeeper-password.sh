@@ -24,6 +24,12 @@ increments_to 1 "http://127.0.0.1:$PORT"
 eventually fails_with 'failed to authenticate' \
   java -XX:TieredStopAtLevel=1 -cp /usr/share/java/zookeeper.jar org.apache.zookeeper.ZooKeeperMain -server "$net.1:2181" ls /
 
+# The runbook's zkCli.sh, started by "kubectl exec", has only the container's variables. Its image has ZOO_CONF_DIR=/conf.
+read -ra flags <<< "$(sed -n '/name: CLIENT_JVMFLAGS/{n;s/.*value: //;s|/conf/|1/conf/|;p}' rendered.yaml)"
+jars=$(printf '%s:' "$REPOSITORY"/artifacts/zookeeper/zookeeper-{jute-,[0-9]}*.jar /usr/share/java/zookeeper.jar)
+prints /lockservice/counters/ \
+  java -XX:TieredStopAtLevel=1 -cp "$jars" "${flags[@]}" org.apache.zookeeper.ZooKeeperMain -server "$net.1:2181" ls -R /lockservice
+
 # Observers need not be listed at the other servers. One has no password, and the other a wrong one.
 echo wrong > wrong
 listed=$ZOO_SERVERS

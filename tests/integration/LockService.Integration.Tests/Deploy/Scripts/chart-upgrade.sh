@@ -1,0 +1,36 @@
+# The chart's check of an upgrade. The running pods come from a value, in place of the cluster.
+mkdir -p shop/charts
+cp -r "$REPOSITORY/deploy/helm" shop/charts/lockservice
+sed -i 's/(lookup "v1" "Pod" [^)]*)/.Values.global/' shop/charts/lockservice/templates/_upgrade.tpl
+cat > shop/Chart.yaml << END
+apiVersion: v2
+name: shop
+version: 1.0.0
+dependencies:
+  - { name: lockservice, version: $VERSION, alias: locks }
+  - { name: lockservice, version: $VERSION, alias: locks-2 }
+END
+
+# pod ALIAS CONNECTION_STRING
+pod() {
+  jq -n --arg name "$1" --arg chart "$1-$VERSION" --arg store "$2" '{
+    metadata: {name: $name, labels: {"app.kubernetes.io/instance": "shop", "helm.sh/chart": $chart}}, status: {phase: "Running"},
+    spec: {containers: [{name: "lockservice", env: [{name: "LockService__ZooKeeper", value: $store}]}]}}'
+}
+
+# upgrade OLD NEW OLD_2 NEW_2: the connection strings of the two aliases.
+upgrade() {
+  { pod locks "$1" && pod locks-2 "$3"; } | jq -s --arg first "$2" --arg second "$4" '
+    def values($store): {settings: {Anonymous: true, ZooKeeper: $store, ZooKeeperMegabytes: 1024}};
+    {global: {items: .}, locks: values($first), "locks-2": values($second)}' > values.json
+  helm template --kube-version 1.30.0 shop ./shop --values values.json > /dev/null
+}
+
+upgrade a a b b
+fails_with 'locks uses /lockservice on a,' upgrade a c b b
+fails_with 'locks-2 uses /lockservice on b,' upgrade a a b c
+
+# New names for the same ensemble take two upgrades.
+fails_with 'lists both the old and the new names' upgrade old new b b
+upgrade old old,new b b
+upgrade old,new new b b
