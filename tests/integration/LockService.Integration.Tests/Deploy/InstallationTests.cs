@@ -27,6 +27,9 @@ public sealed class InstallationTests
     public Task Helm_names_and_labels_follow_the_conventions_also_in_a_subchart() => Shell.RunAsync("chart-names.sh");
 
     [Fact]
+    public Task Helm_rejects_only_an_upgrade_that_changes_the_store_of_the_same_alias() => Shell.RunAsync("chart-upgrade.sh");
+
+    [Fact]
     public Task Systemd_accepts_the_unit_and_rates_it_as_hardened() => Shell.RunAsync("unit.sh");
 
     [Fact]
@@ -68,6 +71,9 @@ public sealed class InstallationTests
 
     [Fact]
     public Task Documented_manual_setup_starts_three_instances_and_three_ZooKeepers_with_keys_and_TLS() => Shell.RunAsync("by-hand.sh");
+
+    [Fact]
+    public Task Documented_zoo_cfg_gets_no_warning_and_its_backups_continue_when_the_leader_fails() => Shell.RunAsync("own-ensemble.sh");
 
     [Fact]
     public Task Run_script_starts_ZooKeeper_and_the_service_and_stops_both_on_SIGINT() => Shell.RunAsync("run-script.sh", "prebuilt");

@@ -57,7 +57,8 @@ increments_to() {
   eventually prints "\"value\":$1," curl -sS --max-time 60 -X POST "$2/v1/counters/visits/increment" -H "Idempotency-Key: visit-$1" "${@:3}"
 }
 
-# example PAGE HEADING: prints the first shell example under that heading of a page in docs/.
+# example PAGE HEADING [LANGUAGE]: prints the first example under that heading of a page in docs/. The default language is sh.
 example() {
-  awk -v heading="^#+ $2$" '$0 ~ heading { found = 1 } inside && /^```/ { exit } inside; found && /^```sh/ { inside = 1 }' "$REPOSITORY/docs/$1"
+  awk -v heading="^#+ $2$" -v fence="^\`\`\`${3:-sh}" \
+    '$0 ~ heading { found = 1 } inside && /^```/ { exit } inside; found && $0 ~ fence { inside = 1 }' "$REPOSITORY/docs/$1"
 }

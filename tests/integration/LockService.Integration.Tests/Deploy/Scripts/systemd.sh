@@ -96,6 +96,16 @@ kept=("$backups"/*.backup)
 prints lockservice-backup machine systemctl list-timers
 machine systemctl disable --now lockservice-backup.timer
 
+echo "--- On a ZooKeeper server, the backup fails unless the server belongs to a quorum"
+follow backup-and-restore 'Schedule backups of an ensemble'
+machine systemd-run --quiet --unit zookeeper \
+  systemd-socket-activate --listen 127.0.0.1:2181 --accept --inetd sh -c 'head -c 4 > /dev/null; cat /root/srvr'
+echo 'Mode: follower' > root/root/srvr
+eventually machine systemctl start lockservice-backup
+echo 'This ZooKeeper instance is not currently serving requests' > root/root/srvr
+fails_with failed machine systemctl start lockservice-backup
+machine systemctl stop zookeeper
+
 echo '--- A crash and an upgrade keep the leases and the settings'
 lease=$(post locks/kept/acquire '{"ttlMs":3600000}' | jq -c '{leaseId}')
 process=$(property MainPID)
