@@ -20,6 +20,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import unquote
 
+from model import Request
 from scripted import Service, applies_to
 
 TIMEOUT = 120.0
@@ -156,7 +157,7 @@ def run_step(step: dict[str, Any], service: Service, driver: Driver, run: str) -
         wanted = step["until"]
 
         def is_reached() -> bool:
-            requests = [one for one in service.requests if applies_to(wanted, one)]
+            requests = select(wanted, service)
             actual = {
                 "count": len(requests),
                 "keys": len({one.headers.get("idempotency-key") for one in requests}),
@@ -207,12 +208,15 @@ def matches(expected: Any, actual: Any) -> bool:
     return isinstance(expected, bool) == isinstance(actual, bool) and bool(expected == actual)
 
 
+def select(entry: dict[str, Any], service: Service) -> list[Request]:
+    """Returns the recorded requests that an entry of ``until`` or ``sent`` is about."""
+    requests = [one for one in service.requests if applies_to(entry, one)]
+    return [one for one in requests if "withBody" not in entry or matches(entry["withBody"], one.json())]
+
+
 def compare(expected: dict[str, Any], service: Service, run: str) -> None:
     """Checks the recorded requests against an entry of ``sent``."""
-    requests = [one for one in service.requests if applies_to(expected, one)]
-    if "withBody" in expected:
-        requests = [one for one in requests if matches(expected["withBody"], one.json())]
-    requests = requests[expected.get("skip", 0) :][: expected.get("take")]
+    requests = select(expected, service)[expected.get("skip", 0) :][: expected.get("take")]
     actual: dict[str, Any] = {
         "to": expected["to"],
         "count": len(requests),
