@@ -9,7 +9,7 @@ namespace LockService.Cli.Jobs;
 internal static unsafe partial class InheritedProcessState
 {
     /// <summary>
-    /// The soft limit on open files before <see cref="Capture"/>. In a build that is not native, the runtime has raised it earlier.
+    /// The soft limit on open files before <see cref="Capture"/>. Except in a native build for Linux, the runtime has raised it earlier.
     /// </summary>
     internal static ulong OpenFileLimit { get; private set; }
 
@@ -21,7 +21,7 @@ internal static unsafe partial class InheritedProcessState
             OperatingSystem.IsMacOS() ? MacVariables() : (byte***)NativeLibrary.GetExport(NativeLibrary.GetMainProgramHandle(), "environ")
         );
 
-    /// <summary>Records the caller's settings, and then raises the soft limit on open files, which Native AOT does not do by itself.</summary>
+    /// <summary>Records the caller's settings, and then raises the soft limit on open files.</summary>
     internal static void Capture()
     {
         BlockedSignals = Posix.BlockedSignals;
