@@ -15,7 +15,7 @@ public sealed class ResourceList<T> : IAsyncEnumerable<T>
     /// <param name="items">The resources.</param>
     /// <param name="prefixes">The prefixes that <see cref="OneLevelAsync"/> returns.</param>
     public ResourceList(IReadOnlyList<T> items, IReadOnlyList<string>? prefixes = null)
-        : this(_ => PageAsync(new(items, null, prefixes))) { }
+        : this(_ => AsyncEnumerable.Repeat(new ListPage<T>(items, null, prefixes), 1)) { }
 
     /// <param name="read">Fetches all pages, with an optional delimiter.</param>
     internal ResourceList(Func<string?, IAsyncEnumerable<ListPage<T>>> read) => _read = read;
@@ -50,12 +50,6 @@ public sealed class ResourceList<T> : IAsyncEnumerable<T>
                 yield return new(null, item);
             }
         }
-    }
-
-    private static async IAsyncEnumerable<ListPage<T>> PageAsync(ListPage<T> page)
-    {
-        await Task.CompletedTask.ConfigureAwait(false);
-        yield return page;
     }
 }
 

@@ -168,9 +168,8 @@ internal sealed class Transport : IDisposable
             .SelectAll()
             .ToDictionary(target => TryReadAsync<ProbeReply>("/readyz?authenticate=true", target, cancellationToken));
         Dictionary<Target, Problem> problems = [];
-        while (pending.Count > 0)
+        await foreach (Task<(ProbeReply?, Problem?)> finished in Task.WhenEach(pending.Keys).ConfigureAwait(false))
         {
-            Task<(ProbeReply?, Problem?)> finished = await Task.WhenAny(pending.Keys).ConfigureAwait(false);
             (_, Problem? problem) = await finished.ConfigureAwait(false);
             if (problem is null)
             {
@@ -179,7 +178,6 @@ internal sealed class Transport : IDisposable
             }
 
             problems.Add(pending[finished], problem);
-            pending.Remove(finished);
         }
 
         // A recorded failure replaces all connections, so it must not happen on every check while another instance is healthy.
