@@ -13,7 +13,7 @@ internal sealed class ResponseChecker
     private const string SchemasId = "https://lockservice.test/schemas";
 
     private readonly ApiDocument _document;
-    private readonly EvaluationOptions _options = new() { RequireFormatValidation = true };
+    private readonly BuildOptions _build = new() { Dialect = Dialect.Draft202012, SchemaRegistry = new() };
     private readonly ConcurrentDictionary<JsonNode, JsonSchema> _schemas = new();
     private readonly Lock _lock = new();
 
@@ -26,7 +26,7 @@ internal sealed class ResponseChecker
             ForbidUndocumentedFields(name, schema!.AsObject());
         }
 
-        _options.SchemaRegistry.Register(Parse(new JsonObject { ["$id"] = SchemasId, ["$defs"] = schemas }));
+        _build.SchemaRegistry.Register(Parse(new JsonObject { ["$id"] = SchemasId, ["$defs"] = schemas }));
     }
 
     /// <returns>Null if the response is as documented; otherwise what is wrong with it.</returns>
@@ -87,35 +87,34 @@ internal sealed class ResponseChecker
         }
     }
 
-    private static JsonSchema Parse(JsonNode schema) =>
-        JsonSchema.FromText(schema.ToJsonString().Replace(Components, $"{SchemasId}#/$defs/", StringComparison.Ordinal));
+    private JsonSchema Parse(JsonNode schema) =>
+        JsonSchema.FromText(schema.ToJsonString().Replace(Components, $"{SchemasId}#/$defs/", StringComparison.Ordinal), _build);
 
     private string? FindBodyError(JsonNode definition, string body)
     {
-        JsonNode? json;
+        JsonElement json;
         try
         {
-            json = JsonNode.Parse(body, documentOptions: new JsonDocumentOptions { MaxDepth = Contracts.ContractJson.MaxResponseDepth });
+            json = JsonElement.Parse(body, new JsonDocumentOptions { MaxDepth = Contracts.ContractJson.MaxResponseDepth });
         }
         catch (JsonException e)
         {
             return $"invalid JSON: {e.Message}";
         }
 
-        // JsonSchema builds its constraints lazily, which is not thread-safe.
+        // The registry of schemas is not thread-safe.
         lock (_lock)
         {
             JsonSchema schema = _schemas.GetOrAdd(definition, Parse);
-            if (schema.Evaluate(json, _options).IsValid)
+            if (schema.Evaluate(json, new() { RequireFormatValidation = true }).IsValid)
             {
                 return null;
             }
 
-            EvaluationOptions detailed = EvaluationOptions.From(_options);
-            detailed.OutputFormat = OutputFormat.List;
+            var detailed = new EvaluationOptions { RequireFormatValidation = true, OutputFormat = OutputFormat.List };
             IEnumerable<string> errors =
-                from result in schema.Evaluate(json, detailed).Details
-                where result.HasErrors
+                from result in schema.Evaluate(json, detailed).Details ?? []
+                where result.Errors is { Count: > 0 }
                 select $"{result.InstanceLocation} {result.Errors!.First().Value}";
             return $"body does not match its schema: {string.Join("; ", errors.Distinct().Take(5))}";
         }
