@@ -6,8 +6,10 @@ using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using LockService.Recipes;
 using LockService.Recipes.Leases;
+using LockService.Recipes.Leases.Deadlocks;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Preview;
+using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Recipes.Preview.Groups;
 using LockService.Recipes.Queues;
 using LockService.Recipes.Queues.Storage;
@@ -53,6 +55,54 @@ public sealed class StoredRecordTests
 
             Assert.True(Count(stored) == Count(rewritten), $"{type.Type.Name} read {stored} and wrote {rewritten}.");
         });
+    }
+
+    /// <summary>The serializer keeps the initializer of a missing field, so damaged data would read as a lock without holders.</summary>
+    [Fact]
+    public void Missing_field_of_a_stored_record_never_reads_as_its_initializer()
+    {
+        string[] silent =
+        [
+            .. from type in DeclaredTypes().SelectMany(WithNestedTypes).Distinct()
+            from field in type.Properties
+            where field is { Get: not null, IsRequired: false, IsGetNullable: false, PropertyType.IsValueType: false }
+            where field.Get!(ReadWithout(type, field)) is not null
+            select $"{type.Type.Name}.{field.Name}",
+        ];
+
+        Assert.Empty(silent);
+
+        static object ReadWithout(JsonTypeInfo type, JsonPropertyInfo field)
+        {
+            JsonObject sample = Sample(type)!.AsObject();
+            sample.Remove(field.Name);
+            return sample.Deserialize(type)!;
+        }
+
+        static IEnumerable<JsonTypeInfo> WithNestedTypes(JsonTypeInfo type) =>
+            type
+                .Properties.Where(field => field is { IsExtensionData: false, Get: not null })
+                .Select(field => field.PropertyType)
+                .Append(type.ElementType)
+                .OfType<Type>()
+                .SelectMany(inner => WithNestedTypes(type.Options.GetTypeInfo(inner)))
+                .Append(type);
+    }
+
+    [Fact]
+    public void Empty_object_is_no_stored_record()
+    {
+        byte[] empty = "{}"u8.ToArray();
+
+        Assert.Null(LeaseDocument.Parse(empty));
+        Assert.Null(LeaseRecord.Parse(empty));
+        Assert.Null(MemberRecord.Parse(empty));
+        Assert.Null(StoredJson.Parse(empty, LeaseRecordJson.Default.StoredPageHolder));
+        Assert.Null(StoredJson.Parse(empty, LeaseRecordJson.Default.StoredPageWaiter));
+        Assert.Null(StoredJson.Parse(empty, StoredVersionJson.Default.StoredVersion));
+        Assert.Empty(SavedLeaseTime.Parse(new NodeData("[{}]"u8.ToArray(), default)));
+        Assert.Null(StoredJson.Parse("[{}]"u8.ToArray(), BlockedPeriodJson.Default.BlockedPeriodArray));
+        Assert.Throws<UnreadableDataException>(() => PartitionAssignment.Parse(empty));
     }
 
     [Fact]

@@ -16,9 +16,11 @@ internal sealed record MemberAssignment : StoredRecord
     public required int Weight { get; init; }
 
     /// <summary>The partitions that the member may work on, sorted by number.</summary>
+    [JsonRequired]
     public IReadOnlyList<OwnedPartition> Held { get; init; } = [];
 
     /// <summary>The partitions that the member was asked to release. It owns them until it has done so.</summary>
+    [JsonRequired]
     public IReadOnlyList<OwnedPartition> Revoked { get; init; } = [];
 
     /// <summary>The number of partitions that the member owns, including revoked ones.</summary>

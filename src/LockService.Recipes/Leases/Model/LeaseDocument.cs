@@ -56,9 +56,11 @@ internal sealed record LeaseDocument : StoredRecord, IPagedDocument<LeaseDocumen
     /// <summary>A semaphore's limit; null for other kinds, and for a semaphore that does not exist.</summary>
     public PermitLimit? Limit { get; init; }
 
+    [JsonRequired]
     public Holder[] Holders { get; init; } = [];
 
     /// <summary>The waiters in arrival order.</summary>
+    [JsonRequired]
     public Waiter[] Waiters { get; init; } = [];
 
     /// <summary>The current value of an election's leader, as JSON. If null, the value in the leader's lease applies.</summary>
