@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using LockService.Api.Access;
 using LockService.Api.Connections;
 using LockService.Api.Http;
@@ -105,7 +106,7 @@ internal static class LockEndpoints
             AcquireResult.Held held => new LockHeld(held),
             AcquireResult.Ended => new LeaseLost(),
             AcquireResult.OtherMode(var mode) => throw new ProblemException(OtherMode(mode)),
-            _ => throw new InvalidOperationException($"Unknown result {result}."),
+            AcquireResult.LimitConflict => throw new UnreachableException("Only a semaphore has a limit."),
         };
     }
 

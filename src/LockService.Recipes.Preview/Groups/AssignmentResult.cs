@@ -3,10 +3,8 @@ namespace LockService.Recipes.Preview.Groups;
 /// <summary>
 /// The result of an assignment request: <see cref="Assigned"/>, <see cref="PartitionCountMismatch"/> or <see cref="Ended"/>.
 /// </summary>
-public abstract record AssignmentResult
+public closed record AssignmentResult
 {
-    private AssignmentResult() { }
-
     /// <summary>The member's current partitions.</summary>
     /// <param name="Generation">
     /// Increases with every change to the assignment of any member. Of two responses, the one with the higher generation is newer.

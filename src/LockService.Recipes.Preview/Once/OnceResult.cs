@@ -5,10 +5,8 @@ namespace LockService.Recipes.Preview.Once;
 /// <summary>
 /// The result of a request for a value: <see cref="Reader"/>, <see cref="Loader"/>, <see cref="NotLoaded"/> or <see cref="Ended"/>.
 /// </summary>
-public abstract record OnceResult
+public closed record OnceResult
 {
-    private OnceResult() { }
-
     /// <summary>A fresh value exists.</summary>
     /// <param name="Json">The value.</param>
     /// <param name="Age">The time since it was published.</param>

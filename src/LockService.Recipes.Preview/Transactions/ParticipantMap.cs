@@ -48,48 +48,46 @@ internal sealed class ParticipantMap(string root, SharedClock sharedClock)
                 && value <= counter.AtMost,
             TransactionCondition.Config config => HasTag(Config(config.Key).Read(), config.Tag),
             TransactionCondition.Election election => Election(election.Name).IsTerm(election.Term),
-            _ => throw new InvalidOperationException($"Unknown condition {condition.GetType()}."),
         };
 
-    internal OperationResult Apply(TransactionOperation operation)
-    {
-        switch (operation)
+    internal OperationResult Apply(TransactionOperation operation) =>
+        operation switch
         {
-            case TransactionOperation.Increment increment:
-                Decision<StoredCounter?, CounterOutcome> sum = Counter(increment.Name)
-                    .Apply(counter => increment.Options.ApplyTo(counter, sharedClock.Latest));
-                return new OperationResult
-                {
-                    Rejection = sum.IsEffective ? default : OperationRejection.OutOfRange,
-                    Value = sum.Outcome.Value,
-                    Previous = sum.Outcome.Previous,
-                    ExpiresIn = sum.Outcome.ExpiresIn,
-                };
-            case TransactionOperation.SetCounter set:
-                Counter(set.Name).Apply(_ => new(true, StoredCounter.New(set.Value, set.Ttl, sharedClock.Latest), default));
-                return new OperationResult { Value = set.Value, ExpiresIn = set.Ttl };
-            case TransactionOperation.Enqueue enqueue:
-                PendingEnqueue call = _enqueues[enqueue];
-                bool wasEnqueued = Enqueues(enqueue.Queue).TryEnqueue(call);
-                return wasEnqueued
-                    ? new OperationResult { Enqueued = call.Results }
-                    : new OperationResult { Rejection = OperationRejection.QueueFull };
-            case TransactionOperation.Ack ack:
-                bool wasAcknowledged = TryAck(ack);
-                return new OperationResult { Rejection = wasAcknowledged ? default : OperationRejection.LeaseLost };
-            case TransactionOperation.Release(var leaseId):
-                bool wasReleased = TryRelease(leaseId);
-                return new OperationResult { Rejection = wasReleased ? default : OperationRejection.LeaseLost };
-            case TransactionOperation.PutConfig put:
-                return Put(put.Key, put.Value);
-            case TransactionOperation.DeleteConfig(var key):
-                bool wasRemoved = Config(key).Remove();
-                return new OperationResult { Rejection = wasRemoved ? default : OperationRejection.NotFound };
-            case TransactionOperation.Read(var kind, var name):
-                return Read(kind, name);
-            default:
-                throw new InvalidOperationException($"Unknown operation {operation.GetType()}.");
-        }
+            TransactionOperation.Increment increment => Increment(increment),
+            TransactionOperation.SetCounter set => SetCounter(set),
+            TransactionOperation.Enqueue enqueue => Enqueue(enqueue),
+            TransactionOperation.Ack ack => DoneOr(TryAck(ack), OperationRejection.LeaseLost),
+            TransactionOperation.Release(var leaseId) => DoneOr(TryRelease(leaseId), OperationRejection.LeaseLost),
+            TransactionOperation.PutConfig put => Put(put.Key, put.Value),
+            TransactionOperation.DeleteConfig(var key) => DoneOr(Config(key).Remove(), OperationRejection.NotFound),
+            TransactionOperation.Read(var kind, var name) => Read(kind, name),
+        };
+
+    private static OperationResult DoneOr(bool isDone, OperationRejection rejection) => new() { Rejection = isDone ? default : rejection };
+
+    private OperationResult Increment(TransactionOperation.Increment increment)
+    {
+        Decision<StoredCounter?, CounterOutcome> sum = Counter(increment.Name)
+            .Apply(counter => increment.Options.ApplyTo(counter, sharedClock.Latest));
+        return DoneOr(sum.IsEffective, OperationRejection.OutOfRange) with
+        {
+            Value = sum.Outcome.Value,
+            Previous = sum.Outcome.Previous,
+            ExpiresIn = sum.Outcome.ExpiresIn,
+        };
+    }
+
+    private OperationResult SetCounter(TransactionOperation.SetCounter set)
+    {
+        Counter(set.Name).Apply(_ => new(true, StoredCounter.New(set.Value, set.Ttl, sharedClock.Latest), default));
+        return new OperationResult { Value = set.Value, ExpiresIn = set.Ttl };
+    }
+
+    private OperationResult Enqueue(TransactionOperation.Enqueue enqueue)
+    {
+        PendingEnqueue call = _enqueues[enqueue];
+        bool wasEnqueued = Enqueues(enqueue.Queue).TryEnqueue(call);
+        return wasEnqueued ? new OperationResult { Enqueued = call.Results } : new OperationResult { Rejection = OperationRejection.QueueFull };
     }
 
     private OperationResult Put(string key, NewConfig value)

@@ -1,10 +1,8 @@
 namespace LockService.Recipes.Preview.Transactions;
 
 /// <summary>The result of a transaction: <see cref="Done"/> or <see cref="Rejected"/>.</summary>
-public abstract record TransactionAnswer
+public closed record TransactionAnswer
 {
-    private TransactionAnswer() { }
-
     /// <summary>All operations of the selected branch were applied.</summary>
     /// <param name="Succeeded">Whether the conditions held.</param>
     /// <param name="Results">One result per operation, in order.</param>

@@ -1,10 +1,8 @@
 namespace LockService.Recipes.Preview.Transactions;
 
 /// <summary>A condition that selects which branch of a transaction runs.</summary>
-public abstract record TransactionCondition
+public closed record TransactionCondition
 {
-    private TransactionCondition() { }
-
     /// <summary>The lease is still held.</summary>
     /// <param name="LeaseId">The lease id. Message leases are not supported.</param>
     public sealed record Lease(string LeaseId) : TransactionCondition;

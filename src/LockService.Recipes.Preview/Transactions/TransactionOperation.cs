@@ -7,10 +7,8 @@ using LockService.Recipes.Queues;
 namespace LockService.Recipes.Preview.Transactions;
 
 /// <summary>One operation of a transaction. It has the same semantics as the corresponding standalone call.</summary>
-public abstract record TransactionOperation
+public closed record TransactionOperation
 {
-    private TransactionOperation() { }
-
     /// <summary>The approximate number of bytes that the operation writes.</summary>
     internal virtual long Bytes => 0;
 

@@ -1,10 +1,8 @@
 namespace LockService.Recipes.Elections;
 
 /// <summary>The result of a campaign: <see cref="Elected"/>, <see cref="NotElected"/> or <see cref="Ended"/>.</summary>
-public abstract record CampaignResult
+public closed record CampaignResult
 {
-    private CampaignResult() { }
-
     /// <summary>The candidate leads.</summary>
     /// <param name="Leadership">The lease.</param>
     public sealed record Elected(Leadership Leadership) : CampaignResult;

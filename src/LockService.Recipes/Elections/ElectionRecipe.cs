@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Leases.Holding;
@@ -82,17 +83,14 @@ internal sealed class ElectionRecipe(
         }
 
         AcquireResult result = await leaseManager.AcquireAsync(name, acquireOptions, cancellationToken);
-        switch (result)
+        string? knownValue = acquireOptions.Key is { Replayed: true } ? null : acquireOptions.Value;
+        return result switch
         {
-            case AcquireResult.Granted(var grant):
-                string? knownValue = acquireOptions.Key is { Replayed: true } ? null : acquireOptions.Value;
-                Leadership leadership = await WithValueAsync(grant, knownValue);
-                return new CampaignResult.Elected(leadership);
-            case AcquireResult.Held held:
-                return new CampaignResult.NotElected(ElectionState.Of(held.State).Leader, held.RetryAfter);
-            default:
-                return new CampaignResult.Ended();
-        }
+            AcquireResult.Granted(var grant) => new CampaignResult.Elected(await WithValueAsync(grant, knownValue)),
+            AcquireResult.Held held => new CampaignResult.NotElected(ElectionState.Of(held.State).Leader, held.RetryAfter),
+            AcquireResult.Ended => new CampaignResult.Ended(),
+            AcquireResult.LimitConflict or AcquireResult.OtherMode => throw new UnreachableException("An election has no limit or mode."),
+        };
     }
 
     /// <summary>Renews the leader's lease for at least its TTL, counted from when this request was sent.</summary>

@@ -167,7 +167,7 @@ internal static class ConfigEndpoints
         {
             RollBackResult.Done(var state) => TypedResults.Ok(state.ToReply()).WithETag(state.Tag),
             RollBackResult.NotFound => NotFound(request.Name, version),
-            _ => new PreconditionFailed("key", request.Name),
+            RollBackResult.ConditionFailed => new PreconditionFailed("key", request.Name),
         };
     }
 

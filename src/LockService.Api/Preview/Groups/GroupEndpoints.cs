@@ -151,7 +151,7 @@ internal static class GroupEndpoints
                 number,
                 $"The group '{request.Name}' uses {number} partitions, but the request has {request.Body.Partitions}."
             ),
-            _ => new LeaseLost(),
+            AssignmentResult.Ended => new LeaseLost(),
         };
     }
 

@@ -76,7 +76,7 @@ internal static class OnceEndpoints
             ),
             OnceResult.Loader(var grant) => TypedResults.Ok(ToReply(request.Name, grant)),
             OnceResult.NotLoaded => new NotLoaded(request.Name),
-            _ => new LeaseLost(),
+            OnceResult.Ended => new LeaseLost(),
         };
     }
 

@@ -1,10 +1,8 @@
 namespace LockService.Recipes.Preview.Configuration.Storage;
 
 /// <summary>The result of a rollback.</summary>
-public abstract record RollBackResult
+public closed record RollBackResult
 {
-    private RollBackResult() { }
-
     /// <summary>The version was restored.</summary>
     /// <param name="State">The new state of the key.</param>
     public sealed record Done(ConfigState State) : RollBackResult;
