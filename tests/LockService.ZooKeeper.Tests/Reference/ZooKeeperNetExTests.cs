@@ -1,0 +1,96 @@
+using LockService.Testing;
+using org.apache.zookeeper;
+using Xunit;
+
+namespace LockService.ZooKeeper.Tests.Reference;
+
+/// <summary>
+/// Checks this project's client against ZooKeeperNetEx, an independent port of the Java client. Both send the same random operations, one
+/// at a time, each below a root of its own.
+/// </summary>
+public abstract class ZooKeeperNetExTests(ZooKeeperFixture zookeeper, ITestOutputHelper output, int sequences)
+{
+    private const int OperationsInSequence = 150;
+
+    /// <summary>On Linux, the package sometimes drops a healthy connection (shayhatsor/zookeeper#45). Its sequence then starts again.</summary>
+    private const int MaxAttempts = 5;
+
+    private readonly HashSet<ErrorCode> _errors = [];
+    private readonly HashSet<WatchEventType> _events = [];
+
+    [Fact]
+    public async Task Both_clients_get_the_same_results_metadata_errors_and_watch_events()
+    {
+        var random = new Random(Seeds.Draw(output.WriteLine, usual: 1));
+        for (int i = 0; i < sequences; i++)
+        {
+            await CompareWithRepeatsAsync([.. Enumerable.Range(0, OperationsInSequence).Select(_ => Operation.Draw(random))]);
+        }
+
+        // Two clients that never reached these cases would also agree.
+        Assert.Equal(
+            [
+                ErrorCode.NotEmpty,
+                ErrorCode.NodeExists,
+                ErrorCode.NoChildrenForEphemerals,
+                ErrorCode.BadVersion,
+                ErrorCode.NoNode,
+                ErrorCode.Ok,
+            ],
+            _errors.Order()
+        );
+        Assert.Equal(
+            [WatchEventType.NodeCreated, WatchEventType.NodeDeleted, WatchEventType.NodeDataChanged, WatchEventType.NodeChildrenChanged],
+            _events.Order()
+        );
+    }
+
+    private async Task CompareWithRepeatsAsync(Operation[] operations)
+    {
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await CompareAsync(operations);
+                return;
+            }
+            catch (KeeperException.ConnectionLossException) when (attempt < MaxAttempts)
+            {
+                output.WriteLine($"ZooKeeperNetEx dropped its connection in attempt {attempt}.");
+            }
+        }
+    }
+
+    private async Task CompareAsync(Operation[] operations)
+    {
+        string ownRoot = zookeeper.Server.ConnectString + await zookeeper.NewRootAsync();
+        await using var own = new OwnClient(ownRoot);
+        await using var witness = new NetExClient(ownRoot);
+        await using var reference = new NetExClient(zookeeper.Server.ConnectString + await zookeeper.NewRootAsync());
+        foreach (Operation operation in operations)
+        {
+            Outcome actual = await own.SendAsync(operation);
+            Outcome expected = await reference.SendAsync(operation);
+
+            Assert.Equal((operation, expected.Portable()), (operation, actual.Portable()));
+            _errors.Add(actual.Error);
+            if (operation is Operation.Read read)
+            {
+                // On the same znode, the zxids, the times and the owner must be equal too.
+                Assert.Equal((operation, await witness.SendAsync(read with { Watches = false })), (operation, actual));
+            }
+        }
+
+        WatchEvent?[] events = await own.EventsAsync();
+        Assert.Equal(await reference.EventsAsync(), events);
+        _events.UnionWith(events.OfType<WatchEvent>().Select(fired => fired.Type));
+    }
+
+    public sealed class OnEmbeddedStore(ZooKeeperFixture zookeeper, ITestOutputHelper output)
+        : ZooKeeperNetExTests(zookeeper, output, sequences: 4),
+            IClassFixture<ZooKeeperFixture>;
+
+    [Collection(SharedZooKeeper.Name)]
+    [Trait("Category", "Integration")]
+    public sealed class OnApache(ApacheFixture zookeeper, ITestOutputHelper output) : ZooKeeperNetExTests(zookeeper, output, sequences: 20);
+}
