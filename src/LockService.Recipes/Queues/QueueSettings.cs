@@ -20,19 +20,23 @@ public sealed record QueueSettings : StoredRecord
     /// <summary>
     /// The maximum number of messages, including leased and delayed ones but not dead letters. Default 100,000, range 1 to 1,000,000.
     /// </summary>
+    [JsonRequired]
     public int MaxLength { get; init; } = 100_000;
 
     /// <summary>
     /// The number of deliveries after which an unacknowledged message becomes a dead letter; 0 for no limit. Default 16, range 0 to 1,000.
     /// </summary>
+    [JsonRequired]
     public int MaxDeliveries { get; init; } = 16;
 
     /// <summary>
     /// The longest delay after a message's first failed or expired delivery. It doubles with each further one. Default 1 s, range 0 to 7 days.
     /// </summary>
+    [JsonRequired]
     public TimeSpan Backoff { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>The longest time that <see cref="Backoff"/> grows to. Default 5 min, at most 7 days.</summary>
+    [JsonRequired]
     public TimeSpan MaxBackoff { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>Whether a dead letter blocks its message group. A new queue has the value of <see cref="OfNewQueue"/>.</summary>
@@ -50,6 +54,7 @@ public sealed record QueueSettings : StoredRecord
     /// <summary>
     /// How long a deduplication key is remembered. Default 5 min, range 1 s to 1 h. Each key occupies a znode for that time.
     /// </summary>
+    [JsonRequired]
     public TimeSpan DeduplicationWindow { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>A hash of the settings, which serves as their entity tag. Equal settings have the same version.</summary>

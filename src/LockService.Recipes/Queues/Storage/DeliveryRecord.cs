@@ -29,6 +29,7 @@ internal sealed record DeliveryRecord : StoredRecord
     public DeliveryState State { get; init; }
 
     /// <summary>The secret part of the lease id; empty if it is not leased.</summary>
+    [JsonRequired]
     public string Secret { get; init; } = "";
 
     /// <summary>The duration of the lease or the delay, in milliseconds.</summary>

@@ -12,9 +12,11 @@ internal sealed record TailRecord : StoredRecord
     internal static readonly string UnreadableError = UnreadableDataException.UnreadableData("queues");
 
     /// <summary>For each priority the number of its next message.</summary>
+    [JsonRequired]
     public IReadOnlyList<long> Next { get; init; } = new long[MessageName.Priorities];
 
     /// <summary>The queue's settings.</summary>
+    [JsonRequired]
     public QueueSettings Settings { get; init; } = QueueSettings.OfNewQueue;
 
     /// <summary>How often the queue was paused or resumed: see <see cref="QueueTree.PauseVersion"/>.</summary>

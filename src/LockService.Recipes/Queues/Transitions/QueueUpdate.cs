@@ -5,7 +5,7 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Queues.Transitions;
 
 /// <summary>A change of a queue that this instance has written or seen, and that its cache of ready messages has yet to apply.</summary>
-internal abstract record QueueUpdate
+internal closed record QueueUpdate
 {
     /// <summary>Messages that this instance has enqueued in one write.</summary>
     internal sealed record Enqueued(string Incarnation, IReadOnlyList<EnqueuedMessage> Messages, long CommittedAtMs) : QueueUpdate;
