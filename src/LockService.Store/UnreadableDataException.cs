@@ -9,7 +9,7 @@ public sealed class UnreadableDataException(string message) : CoordinationExcept
     internal string? Znode { get; init; }
 
     internal static string UnreadableData(string directory) =>
-        $"This version cannot read the stored data in '{directory}'. {Remedy} Otherwise DELETE the resource to discard it.";
+        $"This version cannot read the stored data in '{directory}'. {Remedy} Otherwise DELETE the resource to discard it, a lock, election or semaphore with force=true.";
 
     /// <summary>The error for one of a resource's records, such as "a lease".</summary>
     internal static UnreadableDataException UnreadableRecord(string of, string? znode = null) =>

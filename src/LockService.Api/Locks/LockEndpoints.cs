@@ -38,9 +38,18 @@ internal static class LockEndpoints
             .WithIdempotencyKey(grantsLease: true);
         locks.MapPost("/{name}/renew", RenewAsync).WithName("renewLock").AsRenewalOrRelease();
         locks.MapPost("/{name}/release", ReleaseAsync).WithName("releaseLock").AsRenewalOrRelease();
-        locks.MapPost("/{name}/verify", VerifyAsync).WithName("verifyLock").WithPermission("locks", Verb.Read).WithCommandProblems();
+        locks
+            .MapPost("/{name}/verify", VerifyAsync)
+            .WithName("verifyLock")
+            .WithPermission("locks", Verb.Read)
+            .WithCommandProblems()
+            .IgnoringIdempotencyKey();
         locks.MapMethods("/{name}", Methods.GetAndHead, GetAsync).WithName("getLock").AllowStaleReads();
-        locks.MapDelete("/{name}", ForceReleaseAsync).WithName("forceReleaseLock").WithIdempotencyKey();
+        locks
+            .MapDelete("/{name}", ForceReleaseAsync)
+            .WithName("forceReleaseLock")
+            .WithProblem<InUseException>(ProblemKind.InUse)
+            .WithIdempotencyKey();
         locks.MapGet("/{name}/events", ListenAsync).WithName("listenToLock").WithProblems(ProblemKind.TooManyWaiters);
         routes
             .MapGroup("/v1/waits")
@@ -174,23 +183,30 @@ internal static class LockEndpoints
 
     /// <summary>Force-release a lock</summary>
     /// <remarks>
-    /// Revokes the holders whose `fencingToken` you send, or ends the lock delays whose `lockDelayTokens` you send as `fencingToken`.
-    /// Without a token, the request ends every current lease and lock delay, and returns 204 even if the lock was free. The holders get
+    /// Revokes the holders, or ends the lock delays, that you name by `holderId` or `fencingToken`. To give up your own lease, release it
+    /// instead. A request that names nothing while the lock is held or delayed, or that names a token which several holders share, fails
+    /// with `in-use`; with `force=true` it ends them all. For a free lock, a request that names nothing returns 204. The holders get
     /// `lease-lost` on their next request. Waiters keep their positions, and the next one gets the lock after the revoked lease's
     /// `lockDelayMs`, if it has one. The caller and the reason are logged. A waiter that is revoked before it has received its grant gets
     /// `store-unavailable` and can retry. If that waiter sent an `Idempotency-Key`, it gets `lease-lost` instead, and needs a new key.
     /// </remarks>
     private static async Task<Results<NoContent, PreconditionFailed>> ForceReleaseAsync(
         NameInPath path,
-        FencingTokensInQuery holders,
+        FencingTokensInQuery tokens,
+        HolderIdsInQuery holders,
+        ForceInQuery force,
         ReasonInQuery reason,
         IdempotencyKeyInHeader key,
         LockRecipe locks,
         HttpContext context
     )
     {
-        bool isDone = await locks.ForceReleaseAsync(path.Name, reason.ToOptions(context, key, holders), context.RequestAborted);
-        return isDone ? TypedResults.NoContent() : PreconditionFailed.NoLeaseWithToken("lock", path.Name);
+        ForceReleaseOptions options = reason.ToOptions(context, key, tokens.Tokens, holders.Ids) with
+        {
+            EndsOnlyIdentified = !force.IsForced,
+        };
+        bool isDone = await locks.ForceReleaseAsync(path.Name, options, context.RequestAborted);
+        return isDone ? TypedResults.NoContent() : PreconditionFailed.NoSuchLease("lock", path.Name);
     }
 
     /// <summary>Watch a lock</summary>

@@ -8,7 +8,7 @@ internal static class LockExamples
     /// <summary>An example holder, shared by the response and error examples.</summary>
     internal const string Holder = """
         { "owner": "billing-7", "mode": "exclusive", "fencingToken": 4294967338, "acquiredAt": "2026-01-31T09:15:00.000Z",
-          "remainingMs": 21500, "metadata": { "job": "42" } }
+          "remainingMs": 21500, "metadata": { "job": "42" }, "holderId": "9c1f07b25e6d48a3" }
         """;
 
     private const string LeaseReply = $$"""
@@ -32,10 +32,10 @@ internal static class LockExamples
             ["renewLock"] = LeaseReply,
             ["getLock"] = $$"""
                 { "name": "report", "held": true, "mode": "exclusive", "holders": [{{Holder}}],
-                  "waiters": [{ "position": 1, "owner": "billing-8", "mode": "exclusive", "waitingMs": 1200 }], "queueLength": 1 }
+                  "waiters": [{ "position": 1, "owner": "billing-8", "mode": "exclusive", "waitingMs": 1200 }], "queueLength": 1, "holderCount": 1 }
                 """,
             ["listLocks"] = $$"""
-                { "items": [{ "name": "report", "held": true, "mode": "exclusive", "holders": [{{Holder}}], "queueLength": 1 }], "next": "report" }
+                { "items": [{ "name": "report", "held": true, "mode": "exclusive", "holders": [{{Holder}}], "queueLength": 1, "holderCount": 1 }], "next": "report" }
                 """,
             ["getWaits"] = """
                 { "items": [{ "lock": "rates", "waiter": "billing-7", "blocker": "import-2", "holds": true, "waitingMs": 8100 },

@@ -39,7 +39,9 @@ internal static class LockTranslation
             state.RemainingDelay?.ToMilliseconds()
         )
         {
-            LockDelayTokens = state.DelayTokens,
+            LockDelayTokens = TokensOf(state.Delays),
+            HolderCount = state.HolderCount,
+            Delays = state.Delays.ToReply(),
         };
 
     internal static LockListReply ToReply(this Page<LeaseResourceState> page) =>
@@ -54,7 +56,9 @@ internal static class LockTranslation
                     state.RemainingDelay?.ToMilliseconds()
                 )
                 {
-                    LockDelayTokens = state.DelayTokens,
+                    LockDelayTokens = TokensOf(state.Delays),
+                    HolderCount = state.HolderCount,
+                    Delays = state.Delays.ToReply(),
                 }),
             ],
             page.Next,
@@ -64,7 +68,12 @@ internal static class LockTranslation
 
     internal static WaitsReply ToReply(this WaitGraph graph, IEnumerable<BlockingHolder> blocking) =>
         new(
-            [.. graph.Waits.Select(wait => new WaitReply(wait.Lock, wait.Waiter, wait.Blocker, wait.Holds, wait.Waiting.ToMilliseconds()))],
+            [
+                .. graph.Waits.Select(wait => new WaitReply(wait.Lock, wait.Waiter, wait.Blocker, wait.Holds, wait.Waiting.ToMilliseconds())
+                {
+                    LockDelay = wait.IsDelay ? true : null,
+                }),
+            ],
             graph.Deadlocks,
             graph.IsTruncated,
             [
@@ -88,7 +97,17 @@ internal static class LockTranslation
             holder.AcquiredAt,
             holder.Remaining?.ToMilliseconds(),
             holder.Metadata
-        );
+        )
+        {
+            HolderId = holder.Id,
+            LockDelayMs = holder.LockDelay > TimeSpan.Zero ? holder.LockDelay.ToMilliseconds() : null,
+        };
+
+    internal static DelayReply[]? ToReply(this IReadOnlyList<DelaySummary> delays) =>
+        delays is [] ? null : [.. delays.Select(delay => new DelayReply(delay.Id, delay.Owner, delay.Remaining.ToMilliseconds()))];
+
+    private static long[]? TokensOf(IReadOnlyList<DelaySummary> delays) =>
+        delays is [] ? null : [.. delays.Select(delay => delay.Token).Distinct()];
 
     private static WaiterReply ToReply(WaiterSummary waiter) =>
         new(waiter.Position, waiter.Owner, waiter.Mode.ToReply(), waiter.Waiting.ToMilliseconds());

@@ -84,8 +84,18 @@ internal sealed record ProblemKind(string Code, int Status, string Title, string
         ErrorCodes.WrongKind,
         409,
         "The stored data has an unknown format",
-        "This version cannot read the stored data in 'counters'. If a newer version wrote it, run that version. Otherwise DELETE the resource to discard it."
+        "This version cannot read the stored data in 'counters'. If a newer version wrote it, run that version. Otherwise DELETE the resource to discard it, a lock, election or semaphore with force=true."
     );
+
+    internal static readonly ProblemKind InUse = new(
+        Contracts.Locks.LockErrorCodes.InUse,
+        409,
+        "The resource is in use",
+        "8 holders share the fencing token 4294967338, so nothing was revoked. Send the holderId of the one that you mean, or add force=true to revoke them all."
+    )
+    {
+        RetryAfter = TimeSpan.FromSeconds(1),
+    };
 
     internal static readonly ProblemKind NameTaken = new(
         ErrorCodes.NameTaken,

@@ -10,7 +10,7 @@ using Microsoft.OpenApi;
 namespace LockService.Api.Requests;
 
 /// <summary>The repeatable <c>fencingToken</c> query parameter, which limits a revocation to the leases that its caller saw.</summary>
-/// <param name="Tokens">Null if the revocation is unconditional.</param>
+/// <param name="Tokens">Null if the request has none.</param>
 internal readonly record struct FencingTokensInQuery(IReadOnlyList<long>? Tokens) : IEndpointParameterMetadataProvider
 {
     internal const string Parameter = "fencingToken";

@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http.Metadata;
 
 namespace LockService.Api.Requests;
 
-/// <summary>The <c>force</c> query parameter, which deletes a resource or message even while it is leased.</summary>
+/// <summary>The <c>force</c> query parameter, with which a request ends leases that it does not name.</summary>
 internal readonly record struct ForceInQuery(bool IsForced) : IEndpointParameterMetadataProvider
 {
     private const string Parameter = "force";
@@ -11,5 +11,5 @@ internal readonly record struct ForceInQuery(bool IsForced) : IEndpointParameter
     public static ValueTask<ForceInQuery> BindAsync(HttpContext context) => new(new ForceInQuery(QueryFlags.Read(context, Parameter)));
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) =>
-        builder.Metadata.Add(QueryFlags.Describe(Parameter, "Delete even if there are active leases."));
+        builder.Metadata.Add(QueryFlags.Describe(Parameter, "Proceed although that ends leases whose holders may still be working."));
 }

@@ -20,6 +20,12 @@ internal static partial class GrantKey
     /// <returns>Null if the key may be random; otherwise the rest of a sentence that starts with the header's name.</returns>
     internal static string? FindError(string key, string resource)
     {
+        // Most clients and proxies join the values of a repeated header with commas.
+        if (key.Contains(',', StringComparison.Ordinal))
+        {
+            return "must be sent once, but has several values.";
+        }
+
         if (!UuidOrHex().IsMatch(key))
         {
             return $"must be a random UUID or 32 random hex digits, because this call grants a lease. {Advice}";

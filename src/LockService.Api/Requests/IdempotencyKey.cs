@@ -146,7 +146,7 @@ internal static class IdempotencyKeyExtensions
     private static readonly ParameterMetadata s_parameter = new(
         ParameterLocation.Header,
         IdempotencyKey.Header,
-        "A random value that makes retries safe, such as the output of `uuidgen`; empty for none. Clients that send the same key count as one client. A call that grants a lease, including a dequeue, therefore accepts only a random UUID or 32 hex digits that do not occur in the resource's name. Other calls accept up to 128 printable ASCII characters. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost.",
+        "A random value that makes retries safe, such as the output of `uuidgen`; empty for none. Clients that send the same key count as one client. A call that grants a lease, including a dequeue, therefore accepts only a random UUID or 32 hex digits that do not occur in the resource's name. Other calls accept up to 128 printable ASCII characters. A retry with the same key within the retention (2 minutes by default) is not applied again and receives the original response. With `Prefer: wait=0` the retry does not wait. An operation that only renews, verifies or ends a lease ignores the key, because it is safe to repeat: if the first attempt ended the lease, the retry reports the lease as lost.",
         new() { Type = JsonSchemaType.String, Default = "" }
     );
 
@@ -166,17 +166,13 @@ internal static class IdempotencyKeyExtensions
             .WithProblem<IdempotencyInProgressException>(ProblemKind.IdempotencyInProgress)
             .WithProblems(ProblemKind.OutcomeUnknown, ProblemKind.IdempotencyMismatch);
 
-    /// <summary>
-    /// Declares a write that only renews or ends leases (see <see cref="HolderPriorityMetadata"/>). It is safe to repeat, so it ignores an
-    /// idempotency key, but accepts one so that a client can send a key with every write.
-    /// </summary>
+    /// <summary>Declares a call that is safe to repeat. It accepts a key, so that a client can send one with every <c>POST</c>.</summary>
+    internal static RouteHandlerBuilder IgnoringIdempotencyKey(this RouteHandlerBuilder endpoint) =>
+        endpoint.WithMetadata(new IdempotencyKeyMetadata(), s_parameter);
+
+    /// <summary>Declares a write that only renews or ends leases (see <see cref="HolderPriorityMetadata"/>).</summary>
     internal static RouteHandlerBuilder AsRenewalOrRelease(
         this RouteHandlerBuilder endpoint,
         RequestClass requestClass = RequestClass.Holder
-    ) =>
-        endpoint
-            .WithCommandProblems()
-            .WithProblems(ProblemKind.OutcomeUnknown)
-            .WithMetadata(new IdempotencyKeyMetadata(), s_parameter)
-            .WithHolderPriority(requestClass);
+    ) => endpoint.WithCommandProblems().WithProblems(ProblemKind.OutcomeUnknown).IgnoringIdempotencyKey().WithHolderPriority(requestClass);
 }

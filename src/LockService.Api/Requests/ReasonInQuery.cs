@@ -36,13 +36,19 @@ internal readonly record struct ReasonInQuery(string? Reason) : IEndpointParamet
 
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) => builder.Metadata.Add(Describe());
 
-    internal ForceReleaseOptions ToOptions(HttpContext context, IdempotencyKeyInHeader key, FencingTokensInQuery holders) =>
+    internal ForceReleaseOptions ToOptions(
+        HttpContext context,
+        IdempotencyKeyInHeader key,
+        IReadOnlyList<long>? tokens,
+        IReadOnlyList<string>? holderIds = null
+    ) =>
         new()
         {
             Caller = CallerAddress.NameOf(context),
             Reason = Reason,
             Key = key.Request,
-            FencingTokens = holders.Tokens,
+            FencingTokens = tokens,
+            HolderIds = holderIds,
         };
 
     internal static ParameterMetadata Describe() =>

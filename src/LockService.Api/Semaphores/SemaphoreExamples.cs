@@ -7,7 +7,7 @@ internal static class SemaphoreExamples
 {
     /// <summary>An example holder, shared by the response and error examples.</summary>
     internal const string Holder = """
-        { "owner": "billing-7", "permits": 2, "fencingToken": 4294967338, "acquiredAt": "2026-01-31T09:15:00.000Z", "remainingMs": 21500, "metadata": { "job": "42" } }
+        { "owner": "billing-7", "permits": 2, "fencingToken": 4294967338, "acquiredAt": "2026-01-31T09:15:00.000Z", "remainingMs": 21500, "metadata": { "job": "42" }, "holderId": "9c1f07b25e6d48a3" }
         """;
 
     private const string Lease = $$"""

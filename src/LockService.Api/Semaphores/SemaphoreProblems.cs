@@ -22,16 +22,6 @@ internal static class SemaphoreProblems
         ExampleFields = $$"""{ "limit": 5, "available": 0, "holders": [{{SemaphoreExamples.Holder}}], "queueLength": 0 }""",
     };
 
-    internal static readonly ProblemKind InUse = new(
-        SemaphoreErrorCodes.InUse,
-        409,
-        "The semaphore is in use",
-        "The semaphore 'licences' has holders or waiters. Use force=true to revoke its leases and delete it."
-    )
-    {
-        RetryAfter = TimeSpan.FromSeconds(1),
-    };
-
     internal static InvalidRequest TooMany(long permits, int limit) =>
         InvalidRequest.For("permits", $"must be an integer from 1 to {limit}, but is {permits}.");
 
@@ -51,23 +41,11 @@ internal sealed class NoPermits : ProblemResult, IEndpointMetadataProvider
             {
                 Limit = rejection.State.Limit,
                 Available = rejection.State.Available,
-                Holders = [.. rejection.State.Holders.Select(holder => holder.ToReply())],
+                Holders = [.. rejection.State.Holders.Select(SemaphoreTranslation.ToPermitReply)],
                 QueueLength = rejection.State.QueueLength,
             }
         ) => RetryAfter = rejection.RetryAfter;
 
     public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
         builder.Metadata.Add(new ProblemMetadata(SemaphoreProblems.NoPermits));
-}
-
-/// <summary>409: the semaphore cannot be deleted because it has holders or waiters.</summary>
-internal sealed class SemaphoreInUse(string name)
-    : ProblemResult(
-        SemaphoreProblems.InUse,
-        $"The semaphore '{name}' has holders or waiters. Use force=true to revoke its leases and delete it."
-    ),
-        IEndpointMetadataProvider
-{
-    public static void PopulateMetadata(MethodInfo method, EndpointBuilder builder) =>
-        builder.Metadata.Add(new ProblemMetadata(SemaphoreProblems.InUse));
 }

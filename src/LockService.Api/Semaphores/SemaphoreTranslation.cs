@@ -2,6 +2,7 @@ using LockService.Api.Http;
 using LockService.Api.Locks;
 using LockService.Api.Responses;
 using LockService.Contracts.Semaphores;
+using LockService.Recipes.Leases;
 using LockService.Recipes.Semaphores;
 using LockService.Store.Requests;
 
@@ -42,7 +43,7 @@ internal static class SemaphoreTranslation
             state.Name,
             state.Limit,
             state.Available,
-            [.. state.Holders.Select(ToReply)],
+            [.. state.Holders.Select(ToPermitReply)],
             [
                 .. state.Waiters.Select(waiter => new PermitWaiterReply(
                     waiter.Position,
@@ -52,10 +53,17 @@ internal static class SemaphoreTranslation
                 )),
             ],
             state.QueueLength
-        );
+        )
+        {
+            HolderCount = state.HolderCount,
+            Delays = state.Delays.ToReply(),
+        };
 
-    internal static PermitHolderReply ToReply(this PermitHolder holder) =>
-        new(holder.Owner, holder.Permits, holder.FencingToken, holder.AcquiredAt, holder.Remaining.ToMilliseconds(), holder.Metadata);
+    internal static PermitHolderReply ToPermitReply(HolderSummary holder) =>
+        new(holder.Owner, holder.Permits, holder.FencingToken, holder.AcquiredAt, holder.Remaining?.ToMilliseconds() ?? 0, holder.Metadata)
+        {
+            HolderId = holder.Id,
+        };
 
     internal static SentEvent ToSent(SemaphoreEvent change)
     {

@@ -40,4 +40,10 @@ public sealed record ListedLockReply(
     /// end these delays without revoking a holder.
     /// </summary>
     public IReadOnlyList<long>? LockDelayTokens { get; init; }
+
+    /// <summary>The total number of holders.</summary>
+    public int? HolderCount { get; init; }
+
+    /// <summary>The lock delays that are in progress, up to 100; omitted if there are none.</summary>
+    public IReadOnlyList<DelayReply>? Delays { get; init; }
 }

@@ -28,6 +28,12 @@ public sealed record LockReply(
     /// end these delays without revoking a holder.
     /// </summary>
     public IReadOnlyList<long>? LockDelayTokens { get; init; }
+
+    /// <summary>The total number of holders.</summary>
+    public int? HolderCount { get; init; }
+
+    /// <summary>The lock delays that are in progress, up to 100; omitted if there are none.</summary>
+    public IReadOnlyList<DelayReply>? Delays { get; init; }
 }
 
 /// <summary>A holder of a lock.</summary>
@@ -47,6 +53,26 @@ public sealed record HolderReply(
     [property: Required] DateTimeOffset AcquiredAt,
     [property: Required, JsonIgnore(Condition = JsonIgnoreCondition.Never)] long? RemainingMs,
     [property: Required] IReadOnlyDictionary<string, string> Metadata
+)
+{
+    /// <summary>
+    /// The id that names exactly this holder in a force-release. It is not secret, and cannot renew or release the lease. Omitted for a
+    /// holder that bypassed this service, which cannot be revoked.
+    /// </summary>
+    public string? HolderId { get; init; }
+
+    /// <summary>The lock delay that follows if this lease expires or is revoked, in milliseconds. Omitted if there is none.</summary>
+    public long? LockDelayMs { get; init; }
+}
+
+/// <summary>A delay that keeps a lock or permits unavailable, because the former holder may still be working.</summary>
+/// <param name="HolderId">The id with which a revocation ends this delay. It differs from the id of the former holder.</param>
+/// <param name="Owner">The `owner` of the former holder.</param>
+/// <param name="RemainingMs">The approximate time until the delay ends, in milliseconds.</param>
+public sealed record DelayReply(
+    [property: Required] string HolderId,
+    [property: Required] string Owner,
+    [property: Required] long RemainingMs
 );
 
 /// <summary>A client that is waiting for a lock.</summary>

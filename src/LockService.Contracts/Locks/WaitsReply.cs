@@ -41,4 +41,8 @@ public sealed record WaitReply(
     [property: Required] string Blocker,
     [property: Required] bool Holds,
     [property: Required] long WaitingMs
-);
+)
+{
+    /// <summary>True if the blocker's lease has ended, and the waiter waits for its lock delay. Otherwise omitted.</summary>
+    public bool? LockDelay { get; init; }
+}

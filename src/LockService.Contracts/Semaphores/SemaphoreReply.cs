@@ -1,5 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
+using LockService.Contracts.Locks;
 
 namespace LockService.Contracts.Semaphores;
 
@@ -17,12 +18,19 @@ public sealed record SemaphoreReply(
     [property: Required] IReadOnlyList<PermitHolderReply> Holders,
     [property: Required] IReadOnlyList<PermitWaiterReply> Waiters,
     [property: Required] int QueueLength
-);
+)
+{
+    /// <summary>The total number of holders.</summary>
+    public int? HolderCount { get; init; }
+
+    /// <summary>The delays that keep permits for one TTL after the record of their lease was lost, up to 100; omitted if there are none.</summary>
+    public IReadOnlyList<DelayReply>? Delays { get; init; }
+}
 
 /// <summary>A holder of permits.</summary>
 /// <param name="Owner">The `owner` that the holder sent, or its IP address.</param>
 /// <param name="Permits">The number of permits held.</param>
-/// <param name="FencingToken">The holder's fencing token.</param>
+/// <param name="FencingToken">The holder's fencing token. Holders that were granted permits together have the same token.</param>
 /// <param name="AcquiredAt">When the permits were granted (wall-clock time, for display).</param>
 /// <param name="RemainingMs">The approximate time left on the holder's lease, in milliseconds.</param>
 /// <param name="Metadata">The metadata that the holder sent with its request.</param>
@@ -33,7 +41,11 @@ public sealed record PermitHolderReply(
     [property: Required] DateTimeOffset AcquiredAt,
     [property: Required] long RemainingMs,
     [property: Required] IReadOnlyDictionary<string, string> Metadata
-);
+)
+{
+    /// <summary>The id that names exactly this holder in a revocation. It is not secret, and cannot renew or release the lease.</summary>
+    public string? HolderId { get; init; }
+}
 
 /// <summary>A client that is waiting for permits.</summary>
 /// <param name="Position">The waiter's queue position, starting at 1.</param>

@@ -78,6 +78,11 @@ internal sealed class GroupPageReader(
         List<(ListedGroup Group, string Name, MemberRecord Record)> members = [];
         foreach (ListedGroup group in groups)
         {
+            foreach (string delay in group.Children.Where(PartitionDelay.IsNode).Order(StringComparer.Ordinal).Take(MaxListedMembers))
+            {
+                Plan(group, delay, 0, node => group.Delays.Add(reader.DelayOf(group.Resource.ChildPath(delay), node)));
+            }
+
             foreach (
                 string name in group
                     .Children.Select(MemberRecord.MemberOf)
@@ -101,7 +106,7 @@ internal sealed class GroupPageReader(
         await plan.RunAsync(cancellationToken);
         return groups
             .Where(group => !group.IsUnreadable && group.Members.Count > 0)
-            .Select(group => new GroupState(group.Resource.Name, group.Generation, group.Members));
+            .Select(group => new GroupState(group.Resource.Name, group.Generation, group.Members) { Delays = group.Delays });
 
         // A damaged group is reported and left out, so that it does not fail the whole page.
         void Plan(ListedGroup group, string child, int expectedBytes, Action<NodeData> take) =>
@@ -127,6 +132,8 @@ internal sealed class GroupPageReader(
     private sealed record ListedGroup(LeaseResource Resource, long Generation, IReadOnlyList<string> Children)
     {
         internal List<GroupMember> Members { get; } = [];
+
+        internal List<GroupDelay> Delays { get; } = [];
 
         internal bool IsUnreadable { get; set; }
     }

@@ -50,8 +50,11 @@ internal sealed class GroupReader(
             }
         }
 
+        string[] delays = [.. listing.Children.Where(PartitionDelay.IsNode).Order(StringComparer.Ordinal).Select(group.ChildPath)];
+        NodeData?[] delayNodes = await reads.GetDataAsync(client, delays, latest: false, cancellationToken);
         return new GroupState(group.Name, listing.Generation, members)
         {
+            Delays = [.. delays.Zip(delayNodes).Where(pair => pair.Second is not null).Select(pair => DelayOf(pair.First, pair.Second!))],
             IsDeleted = listing.Directory is null,
             LeasePaths = [.. listing.Children.Where(node => LeaseId.IsNodeName(node)).Select(group.ChildPath)],
         };
@@ -75,10 +78,15 @@ internal sealed class GroupReader(
             : null;
     }
 
-    /// <summary>Reads the lease that a member znode names. The read is linearizable.</summary>
+    /// <summary>Finds the member's delay if one of the tokens names it, and otherwise its lease. The read is linearizable.</summary>
     /// <returns>Null if there is no such member, or if <paramref name="tokens"/> are given and its lease has none of them.</returns>
     internal async Task<LeaseId?> FindLeaseAsync(LeaseResource group, string member, IReadOnlyList<long>? tokens, Deadline deadline)
     {
+        if (tokens is not null && await FindDelayAsync(group, member, tokens, deadline) is { } delay)
+        {
+            return delay;
+        }
+
         string path = group.ChildPath(MemberRecord.NodeOf(member));
         NodeData?[] nodes = await store.RunWithRetriesAsync(
             (client, token) => reads.GetDataAsync(client, [path], latest: true, token),
@@ -132,6 +140,32 @@ internal sealed class GroupReader(
         {
             FencingToken = node.Stat.CreatedZxid,
         };
+    }
+
+    /// <summary>Describes a delay's znode, and tracks its expiry.</summary>
+    /// <exception cref="UnreadableDataException">The delay is unreadable.</exception>
+    internal GroupDelay DelayOf(string path, NodeData node)
+    {
+        LeaseRecord delay = LeaseRecord.ParseOrThrow(node.Data);
+        expiryTable.Track(path, node, delay);
+        long token = PartitionDelay.TokenOf(LeaseResource.NameOf(path));
+        return new GroupDelay(delay.Owner, token, expiryTable.RemainingForDisplay(path) ?? delay.Duration);
+    }
+
+    private async Task<LeaseId?> FindDelayAsync(LeaseResource group, string member, IReadOnlyList<long> tokens, Deadline deadline)
+    {
+        GroupListing listing = await store.RunWithRetriesAsync(
+            (client, token) => GroupListing.ReadAsync(client, group.Path, token),
+            deadline
+        );
+        LeaseId[] named =
+        [
+            .. listing
+                .Children.Where(node => PartitionDelay.IsNode(node) && tokens.Contains(PartitionDelay.TokenOf(node)))
+                .Select(node => new LeaseId(group, node)),
+        ];
+        VersionedLease?[] delays = await leaseReader.FindAsync(named, deadline);
+        return Array.Find(delays, delay => delay?.Content.Record.Owner == member)?.Id;
     }
 
     /// <summary>Reads the member znodes and then their lease znodes. Skips members whose lease has ended since the listing.</summary>

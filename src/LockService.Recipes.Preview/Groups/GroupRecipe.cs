@@ -137,7 +137,7 @@ internal sealed class GroupRecipe(
         return MemberLease.Of(grant, generation);
     }
 
-    /// <summary>Leaves a group by releasing the member's lease. Cannot be cancelled.</summary>
+    /// <summary>Leaves a group by releasing the member's lease, or ends the delay after a replaced lease. Cannot be cancelled.</summary>
     /// <param name="name">The group.</param>
     /// <param name="leaseId">The member's lease.</param>
     /// <returns>False if the lease has already ended or never existed.</returns>
@@ -148,7 +148,7 @@ internal sealed class GroupRecipe(
     /// <param name="name">The group.</param>
     /// <param name="member">The member's name.</param>
     /// <param name="key">The idempotency key; null for none. A retry of a successful request also returns true.</param>
-    /// <param name="fencingTokens">The member's lease must have one of these tokens; null for any lease.</param>
+    /// <param name="fencingTokens">The member's lease must have one of these tokens; null for any lease. The token of the member's delay ends only that delay.</param>
     /// <param name="cancellationToken">Cancels the request until its first write.</param>
     /// <returns>False if there is no such member, or if its lease has another token.</returns>
     /// <remarks>

@@ -8,6 +8,9 @@ namespace LockService.Recipes.Preview.Groups;
 /// <param name="Members">The members, sorted by name.</param>
 public sealed record GroupState(string Name, long Generation, IReadOnlyList<GroupMember> Members)
 {
+    /// <summary>The delays that keep the partitions of replaced processes unassigned.</summary>
+    public IReadOnlyList<GroupDelay> Delays { get; init; } = [];
+
     /// <summary>Whether the group has no znode, because it has been empty for a while or never existed.</summary>
     internal bool IsDeleted { get; init; }
 
@@ -30,6 +33,12 @@ public sealed record GroupMember(string Member, ReadOnlyMemory<byte> Data, int W
     /// <summary>The token of the member's lease. Null only in a resync event, for a member that joined while the event was prepared.</summary>
     public long? FencingToken { get; init; }
 }
+
+/// <summary>The public information about a <see cref="PartitionDelay"/>.</summary>
+/// <param name="Member">The name of the member whose process was replaced.</param>
+/// <param name="Token">The token with which a removal ends the delay.</param>
+/// <param name="Remaining">An estimate of the time until the delay ends.</param>
+public sealed record GroupDelay(string Member, long Token, TimeSpan Remaining);
 
 /// <summary>The types of <see cref="GroupEvent"/>.</summary>
 public enum GroupEventType

@@ -43,17 +43,17 @@ internal sealed class GroupWatches(
             cancellationToken
         );
         var feed = (MemberFeed)listener.Feed;
-        long generation = 0;
+        var withoutMembers = new GroupState(group.Name, 0, []);
         Dictionary<(string Member, DateTimeOffset JoinedAt), long?>? tokens = null;
         return new Subscription<GroupEvent>(listener, PrepareAsync, _ => Task.FromResult(ReadSnapshot()), lastEventId);
 
         async Task PrepareAsync(CancellationToken token)
         {
-            // This read supplies the generation and the tokens, and updates the leases' remaining times. It comes first, so that a client
+            // This read supplies the generation, the delays and the tokens, and updates the leases' remaining times. It comes first, so that a client
             // that waits for a later generation misses no change. It does not wait for overdue members to expire: thousands of streams
             // would each set watches for that, and the expiry follows as an event.
             GroupState state = await ReadSharedAsync(group, token);
-            generation = state.Generation;
+            withoutMembers = withoutMembers with { Generation = state.Generation, Delays = state.Delays };
             tokens = state.Members.ToDictionary(member => (member.Member, member.JoinedAt), member => member.FencingToken);
             await feed.CatchUpAsync(token);
         }
@@ -64,10 +64,7 @@ internal sealed class GroupWatches(
 
             // A stream can stay open for days, and must not keep a table of all members.
             tokens = null;
-            return (
-                new GroupEvent(GroupEventType.Resync, group.Name) { State = new GroupState(group.Name, generation, members) },
-                position
-            );
+            return (new GroupEvent(GroupEventType.Resync, group.Name) { State = withoutMembers with { Members = members } }, position);
         }
     }
 

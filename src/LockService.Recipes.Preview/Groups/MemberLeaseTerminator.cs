@@ -16,7 +16,7 @@ namespace LockService.Recipes.Preview.Groups;
 
 /// <summary>
 /// Ends a group member's lease by deleting the lease's znode, the znode that reserves the member's name, and any configuration keys that
-/// are bound to the lease (<see cref="LeaseBindings"/>). An expired <see cref="PartitionDelay"/> ends in the same way.
+/// are bound to the lease (<see cref="LeaseBindings"/>). A <see cref="PartitionDelay"/> ends in the same way.
 /// </summary>
 internal sealed class MemberLeaseTerminator(
     LeaseExpiryTable expiryTable,
@@ -33,14 +33,26 @@ internal sealed class MemberLeaseTerminator(
 {
     private readonly HolderRequestQueue<bool> _queue = new(options, clock);
 
-    public Task<bool> EndAsync(LeaseId leaseId, HolderRemoval removal, Deadline deadline, IdempotencyRecord? record = null) =>
-        _queue.RunAsync(
-            [leaseId.Path],
-            terms: null,
-            until => DeleteAsync(leaseId, removal, until, record),
-            deadline,
-            CancellationToken.None
-        );
+    public async Task<bool> EndAsync(LeaseId leaseId, HolderRemoval removal, Deadline deadline, IdempotencyRecord? record = null)
+    {
+        bool hasEnded = await EndInTurnAsync(leaseId);
+        if (hasEnded || !removal.IsReleaseByHolder)
+        {
+            return hasEnded;
+        }
+
+        // A replaced process that leaves has stopped working, so its partitions need no more delay.
+        return await EndInTurnAsync(new LeaseId(leaseId.Resource, PartitionDelay.NodeOf(leaseId.Node)));
+
+        Task<bool> EndInTurnAsync(LeaseId ended) =>
+            _queue.RunAsync(
+                [ended.Path],
+                terms: null,
+                until => DeleteAsync(ended, removal, until, record),
+                deadline,
+                CancellationToken.None
+            );
+    }
 
     /// <summary>Creates the participant through which a transaction can release a member's lease.</summary>
     internal LeaseParticipant Enlist(LeaseId leaseId) => new MemberParticipant(this, bindings, leaseId);
@@ -167,7 +179,9 @@ internal sealed class MemberLeaseTerminator(
         {
             _bound?.AddTo(write);
             LeaseEndNotice.AddDeletion(write, leaseId.Path, removal.Version, removal.Reason);
-            if (removal.Reason == LeaseEventType.Revoked)
+
+            // A delay has the zxid of the lease that replaced the old one, and that lease continues.
+            if (removal.Reason == LeaseEventType.Revoked && !PartitionDelay.IsNode(leaseId.Node))
             {
                 RevocationNotice.AddNotice(write, root, _token);
             }

@@ -21,6 +21,12 @@ internal static class PartitionDelay
     /// <summary>Returns the name of the delay's znode, given the name of the replaced lease's znode.</summary>
     internal static string NodeOf(string lease) => Holder.DelayPrefix + lease;
 
+    /// <summary>
+    /// The token by which a removal names the delay. The zxid that created the delay would not do, because it is also the token of the new
+    /// lease. So the token comes from the delay's name, and lies above every zxid and below 2^53, which JavaScript can still represent.
+    /// </summary>
+    internal static long TokenOf(string node) => (1L << 52) + Convert.ToInt64(Holder.IdOf(node)[..12], 16);
+
     /// <summary>The prefix alone does not identify a delay, because a member's name can start with it too.</summary>
     internal static bool IsNode(string node) => Holder.IsDelayNode(node) && LeaseId.IsNodeName(node.AsSpan(Holder.DelayPrefix.Length));
 }

@@ -87,7 +87,9 @@ internal sealed class ParticipantMap(string root, SharedClock sharedClock)
     {
         PendingEnqueue call = _enqueues[enqueue];
         bool wasEnqueued = Enqueues(enqueue.Queue).TryEnqueue(call);
-        return wasEnqueued ? new OperationResult { Enqueued = call.Results } : new OperationResult { Rejection = OperationRejection.QueueFull };
+        return wasEnqueued
+            ? new OperationResult { Enqueued = call.Results }
+            : new OperationResult { Rejection = OperationRejection.QueueFull };
     }
 
     private OperationResult Put(string key, NewConfig value)

@@ -18,12 +18,22 @@ public sealed record ForceReleaseOptions
     /// <summary>The idempotency key. Default none. With a key, a retry does not revoke the leases of later holders.</summary>
     public KeyedRequest? Key { get; init; }
 
-    /// <summary>The tokens of the leases and lock delays to end. Default null, which ends all of them.</summary>
+    /// <summary>The tokens of the leases and lock delays to end. Default null. Without tokens or ids, all of them end.</summary>
     public IReadOnlyList<long>? FencingTokens { get; init; }
 
-    internal bool IsConditional => FencingTokens is not null;
+    /// <summary>The ids of the leases and lock delays to end (<see cref="HolderSummary.Id"/>). Default null.</summary>
+    public IReadOnlyList<string>? HolderIds { get; init; }
 
-    internal bool Includes(Holder holder) => FencingTokens?.Contains(holder.Token) ?? true;
+    /// <summary>
+    /// Whether to throw <see cref="InUseException"/> instead of ending a lease that the request does not single out, by its id or by a token
+    /// that no other holder has. Default false.
+    /// </summary>
+    public bool EndsOnlyIdentified { get; init; }
+
+    internal bool IsConditional => FencingTokens is not null || HolderIds is not null;
+
+    internal bool Includes(Holder holder) =>
+        (FencingTokens?.Contains(holder.Token) ?? true) && (HolderIds?.Contains(Holder.IdOf(holder.Node)) ?? true);
 
     internal void ThrowIfInvalid() =>
         ArgumentOutOfRangeException.ThrowIfGreaterThan(Reason?.EnumerateRunes().Count() ?? 0, MaxReasonLength);

@@ -16,6 +16,12 @@ public sealed record HolderSummary(
     IReadOnlyDictionary<string, string> Metadata
 )
 {
+    /// <summary>The id by which a revocation names this holder; null for a Curator or kazoo holder.</summary>
+    public string? Id { get; init; }
+
+    /// <summary>The lock delay that follows if the lease expires or is revoked.</summary>
+    public TimeSpan LockDelay { get; init; }
+
     /// <summary>
     /// The remaining TTL by this instance's countdown; null for a Curator or kazoo holder. Unlike <see cref="Remaining"/>, it does not stay
     /// at zero for a lease that expires late, so a client can pace its retries by it.
@@ -28,3 +34,10 @@ public sealed record HolderSummary(
     /// <summary>The number of semaphore permits held; 0 for other leases.</summary>
     internal int Permits { get; init; }
 }
+
+/// <summary>A delay that keeps a lock or permits unavailable after a lease has ended.</summary>
+/// <param name="Id">The id by which a revocation names this delay.</param>
+/// <param name="Owner">The display name of the former holder.</param>
+/// <param name="Token">The token by which a revocation can name it too. Delays that began together share it.</param>
+/// <param name="Remaining">The approximate remaining time.</param>
+public sealed record DelaySummary(string Id, string Owner, long Token, TimeSpan Remaining);

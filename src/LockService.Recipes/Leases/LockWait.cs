@@ -6,4 +6,8 @@ namespace LockService.Recipes.Leases;
 /// <param name="Blocker">The owner that holds the lock or is an earlier waiter.</param>
 /// <param name="Holds">True if the blocker is a holder, false if it is a waiter.</param>
 /// <param name="Waiting">The approximate time for which the waiter has waited.</param>
-public sealed record LockWait(string Lock, string Waiter, string Blocker, bool Holds, TimeSpan Waiting);
+public sealed record LockWait(string Lock, string Waiter, string Blocker, bool Holds, TimeSpan Waiting)
+{
+    /// <summary>Whether the blocker is a former holder whose lock delay is running. A delay ends by itself, so it is in no deadlock.</summary>
+    public bool IsDelay { get; init; }
+}

@@ -13,7 +13,7 @@ public sealed record SemaphoreState(
     string Name,
     int Limit,
     int Available,
-    IReadOnlyList<PermitHolder> Holders,
+    IReadOnlyList<HolderSummary> Holders,
     IReadOnlyList<PermitWaiter> Waiters,
     int QueueLength
 )
@@ -21,26 +21,25 @@ public sealed record SemaphoreState(
     /// <summary>The zxid of the transaction that set the limit; null if the semaphore was created implicitly.</summary>
     public long? Version { get; init; }
 
+    /// <inheritdoc cref="LeaseResourceState.HolderCount"/>
+    public int HolderCount { get; init; }
+
+    /// <inheritdoc cref="LeaseResourceState.Delays"/>
+    public IReadOnlyList<DelaySummary> Delays { get; init; } = [];
+
     internal static SemaphoreState Of(LeaseResourceState state) =>
         new(
             state.Name,
             state.Limit?.Permits ?? 0,
             Math.Max(0, (state.Limit?.Permits ?? 0) - state.Held),
-            [
-                .. state.Holders.Select(holder => new PermitHolder(
-                    holder.Owner,
-                    holder.Permits,
-                    holder.FencingToken,
-                    holder.AcquiredAt,
-                    holder.Remaining ?? TimeSpan.Zero,
-                    holder.Metadata
-                )),
-            ],
+            state.Holders,
             [.. state.Waiters.Select(waiter => new PermitWaiter(waiter.Position, waiter.Owner, waiter.Permits, waiter.Waiting))],
             state.QueueLength
         )
         {
             Version = state.Limit is { IsSet: true } set ? set.SetBy : null,
+            HolderCount = state.HolderCount,
+            Delays = state.Delays,
         };
 }
 

@@ -253,7 +253,7 @@ public sealed class CredentialRotationTests(VerboseKeyedService service) : IClas
         // A force-release is logged, so its line shows that all earlier lines have been written.
         Caller admin = await service.AddAsync("admin", "admin *");
         (await admin.PostAsync($"/v1/locks/{name}/acquire")).Expect(200);
-        (await admin.SendAsync(HttpMethod.Delete, $"/v1/locks/{name}?reason=last-of-all", null)).Expect(204);
+        (await admin.SendAsync(HttpMethod.Delete, $"/v1/locks/{name}?force=true&reason=last-of-all", null)).Expect(204);
         await Eventually.TrueAsync("the log is complete", () => service.Instance.Log.Contains("last-of-all", StringComparison.Ordinal));
         string log = service.Instance.Log;
         Assert.Contains("\"LogLevel\":\"Debug\"", log, StringComparison.Ordinal);

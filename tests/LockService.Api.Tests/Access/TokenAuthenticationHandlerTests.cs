@@ -171,7 +171,7 @@ public sealed class TokenAuthenticationHandlerTests(KeyedService service)
         Response granted = (await caller.PostAsync($"{path}/acquire", """{"owner":"a\u202eb"}""")).Expect(200);
         Response held = (await caller.PostAsync($"{path}/acquire")).ExpectProblem(409, "lock-held");
         Response invalid = (await caller.PostAsync($"{path}/acquire", """{"mode":"a\u202eb"}""")).ExpectProblem(400, "invalid-request");
-        (await caller.SendAsync(HttpMethod.Delete, $"{path}?reason=%E2%80%AEreversed", null)).Expect(204);
+        (await caller.SendAsync(HttpMethod.Delete, $"{path}?force=true&reason=%E2%80%AEreversed", null)).Expect(204);
         await Eventually.TrueAsync("the force-release is audited", () =>
             service.Instance.AuditedRequests().Any(line => (string?)line["Reason"] == "\u202Ereversed")
         );

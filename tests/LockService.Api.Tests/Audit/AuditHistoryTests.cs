@@ -54,7 +54,7 @@ public sealed partial class AuditHistoryTests(AuditedService service) : IClassFi
     {
         Response kept = (await Caller.PostAsync("/v1/locks/batch-kept/acquire", """{"ttlMs":600000}""")).Expect(200);
         Response lost = (await Caller.PostAsync("/v1/locks/batch-lost/acquire", """{"owner":"a","ttlMs":600000}""")).Expect(200);
-        (await Caller.SendAsync(HttpMethod.Delete, "/v1/locks/batch-lost", null)).Expect(204);
+        (await Caller.SendAsync(HttpMethod.Delete, "/v1/locks/batch-lost?force=true", null)).Expect(204);
 
         (await Caller.PostAsync("/v1/leases/renew", $$"""{"leaseIds":["{{kept.Text("leaseId")}}","{{lost.Text("leaseId")}}"]}""")).Expect(
             200

@@ -29,7 +29,7 @@ public sealed class AuditMiddlewareTests
         (await caller.PostAsync("/v1/locks/report/verify", """{"fencingToken":1}""")).Expect(200);
         (await caller.GetAsync("/v1/locks/report", ("Sec-Fetch-Site", "cross-site"))).Expect(403);
         (await caller.SendAsync(HttpMethod.Delete, "/v1/counters/hits", null, ("X-Request-Id", "r-1"))).Expect(204);
-        (await caller.SendAsync(HttpMethod.Delete, "/v1/locks/report?reason=stuck", null)).Expect(204);
+        (await caller.SendAsync(HttpMethod.Delete, "/v1/locks/report?force=true&reason=stuck", null)).Expect(204);
 
         IReadOnlyList<JsonObject> lines = await LinesAsync(service.Process, 5);
 
@@ -107,7 +107,7 @@ public sealed class AuditMiddlewareTests
         http.CancelPendingRequests();
         await Assert.ThrowsAsync<TaskCanceledException>(() => waiting);
         await WaitersAsync(0);
-        (await service.Caller.SendAsync(HttpMethod.Delete, "/v1/locks/a", null)).Expect(204);
+        (await service.Caller.SendAsync(HttpMethod.Delete, "/v1/locks/a?force=true", null)).Expect(204);
 
         Assert.Equal([200, 204], (await LinesAsync(service, 2)).Select(line => (int)line["Status"]!).Order());
     }

@@ -148,7 +148,7 @@ internal sealed class BaselineScript(Caller caller)
         Later(409, "POST /v1/locks/shared/acquire");
 
         await NowAsync("POST /v1/locks/delayed/acquire", new { lockDelayMs = 600_000 });
-        await NowAndRetryAsync("DELETE /v1/locks/delayed");
+        await NowAndRetryAsync("DELETE /v1/locks/delayed?force=true");
         Later(409, "POST /v1/locks/delayed/acquire");
     }
 

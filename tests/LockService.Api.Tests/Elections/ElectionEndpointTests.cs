@@ -57,7 +57,7 @@ public sealed class ElectionEndpointTests(ServiceFixture fixture)
             (await fixture.Caller.GetAsync(_election)).Json["candidates"]!.AsArray().Count == 1
         );
 
-        (await fixture.Caller.SendAsync(HttpMethod.Delete, $"{_election}?reason=stuck", null)).Expect(204);
+        (await fixture.Caller.SendAsync(HttpMethod.Delete, $"{_election}?force=true&reason=stuck", null)).Expect(204);
 
         Assert.Equal("node-5", (await next).Expect(200).Text("candidate"));
         (await PostAsync("renew", $$"""{"leaseId":"{{lease}}"}""")).ExpectProblem(410, "lease-lost");

@@ -140,7 +140,7 @@ public sealed class HoldLockTests() : InProcessClusterTests(1), IDisposable
 
     private async Task FailsIfTheLeaseWasRevokedAsync(HoldLockProgram program)
     {
-        string revoke = $"curl -fs -X DELETE $LOCKSERVICE_URL/v1/locks/{program.Language}-revoked";
+        string revoke = $"curl -fs -X DELETE \"$LOCKSERVICE_URL/v1/locks/{program.Language}-revoked?force=true\"";
         using HeldJob job = HeldJob.Start(program, _directory, "revoked", Cluster.One.Address, revoke);
 
         Assert.Equal(124, await job.ExitedAsync());

@@ -121,7 +121,7 @@ public sealed class PlainHttpExampleTests() : InProcessClusterTests(1)
                 s_deadline
             );
 
-            (await Caller.SendAsync(HttpMethod.Delete, language.LockPath, null)).Expect(204);
+            (await Caller.SendAsync(HttpMethod.Delete, $"{language.LockPath}?force=true", null)).Expect(204);
             balancer.Resume();
 
             await job.FailedAsync("The lease is lost.");

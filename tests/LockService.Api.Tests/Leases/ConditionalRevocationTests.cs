@@ -1,9 +1,10 @@
 using System.Text.Json.Nodes;
+using LockService.Testing;
 using Xunit;
 
 namespace LockService.Api.Tests.Leases;
 
-/// <summary>A revocation with <c>fencingToken</c> ends only the leases that carry the token.</summary>
+/// <summary>A revocation ends only the leases that it names by <c>holderId</c> or <c>fencingToken</c>, unless it is forced.</summary>
 public sealed class ConditionalRevocationTests(ServiceFixture fixture)
 {
     private readonly string _name = $"revoke-{Guid.NewGuid():n}";
@@ -62,6 +63,166 @@ public sealed class ConditionalRevocationTests(ServiceFixture fixture)
 
         bool[] held = await Task.WhenAll(holders.Select(IsHeldAsync));
         Assert.Equal([false, true, false], held);
+    }
+
+    [Theory]
+    [InlineData("locks", """{"mode":"shared","waitMs":60000}""", "DELETE locks/NAME?")]
+    [InlineData("semaphores", """{"limit":8,"waitMs":60000}""", "POST semaphores/NAME/revoke?")]
+    public async Task Holders_that_share_a_token_are_revoked_by_id_or_all_together_by_force(string kind, string body, string revoke)
+    {
+        Response blocker = await SendAsync($"POST {kind}/NAME/acquire", kind == "locks" ? "{}" : """{"limit":8,"permits":8}""");
+        Task<Response>[] waiting = [.. Enumerable.Range(0, 8).Select(_ => SendAsync($"POST {kind}/NAME/acquire", body))];
+        await Eventually.TrueAsync("all wait", async () => (await SendAsync($"GET {kind}/NAME")).Number("queueLength") == 8);
+        (await SendAsync("POST leases/release", IdOf(blocker))).Expect(200);
+        Response[] holders = await Task.WhenAll(waiting);
+        string token = Assert.Single(holders.Select(TokenOf).Distinct());
+        Response state = await SendAsync($"GET {kind}/NAME");
+        string[] ids = [.. state.Json["holders"]!.AsArray().Select(holder => (string)holder!["holderId"]!).Distinct()];
+        Assert.Equal(8, ids.Length);
+        Assert.Equal(8, state.Number("holderCount"));
+        Assert.All(holders, holder => LeaseSecret.AssertAbsent(holder.Text("leaseId"), state.Body));
+
+        Response ambiguous = (await SendAsync(revoke + token, key: "k")).ExpectProblem(409, "in-use");
+        Assert.Contains("holderId", ambiguous.Text("detail"), StringComparison.Ordinal);
+        Assert.Equal(8, await CountHeldAsync());
+
+        (await SendAsync($"{revoke}holderId={ids[3]}&force=true")).Expect(204);
+        (await SendAsync($"{revoke}holderId={ids[3]}")).ExpectProblem(412, "precondition-failed");
+        (await SendAsync($"{revoke}holderId={ids[0]}&holderId={ids[1]}")).Expect(204);
+        Assert.Equal(5, await CountHeldAsync());
+
+        (await SendAsync($"{revoke}{token}&force=true")).Expect(204);
+        Assert.Equal(0, await CountHeldAsync());
+
+        async Task<int> CountHeldAsync() => (await Task.WhenAll(holders.Select(IsHeldAsync))).Count(isHeld => isHeld);
+    }
+
+    [Theory]
+    [InlineData("POST locks/NAME/acquire", "{}", "DELETE locks/NAME", "/release")]
+    [InlineData("POST locks/NAME/acquire", """{"mode":"shared"}""", "DELETE locks/NAME", "/release")]
+    [InlineData("POST elections/NAME/campaign", """{"candidate":"ann"}""", "DELETE elections/NAME", "/resign")]
+    public async Task Deletion_that_names_no_holder_needs_force(string grant, string body, string delete, string advice)
+    {
+        (await SendAsync(delete, key: "early")).Expect(204);
+        Response held = (await SendAsync(grant, body)).Expect(200);
+
+        Response rejected = await SendAsync(delete, key: "late");
+
+        Assert.Contains(advice, rejected.ExpectProblem(409, "in-use").Text("detail"), StringComparison.Ordinal);
+        (await SendAsync($"{delete}?force=false")).ExpectProblem(409, "in-use");
+        (await SendAsync(delete, key: "early")).Expect(204);
+        Assert.True(await IsHeldAsync(held));
+        (await SendAsync($"{delete}?force=true")).Expect(204);
+        Assert.False(await IsHeldAsync(held));
+    }
+
+    [Fact]
+    public async Task Lock_delay_is_shown_and_ended_by_its_own_id()
+    {
+        await SendAsync("POST locks/NAME/acquire", """{"owner":"ann","lockDelayMs":60000}""");
+        string holder = (string)(await SendAsync("GET locks/NAME")).Json["holders"]![0]!["holderId"]!;
+        (await SendAsync($"DELETE locks/NAME?holderId={holder}")).Expect(204);
+        (await SendAsync($"DELETE locks/NAME?holderId={holder}")).Expect(412);
+        (await SendAsync("DELETE locks/NAME")).ExpectProblem(409, "in-use");
+        JsonNode delay = Assert.Single((await SendAsync("GET locks/NAME")).Json["delays"]!.AsArray())!;
+        Assert.Equal("ann", (string?)delay["owner"]);
+        Assert.InRange((long)delay["remainingMs"]!, 1, 60_000);
+        Assert.Equal(
+            (string?)delay["holderId"],
+            (string?)(await SendAsync("GET locks?prefix=NAME")).Json["items"]![0]!["delays"]![0]!["holderId"]
+        );
+
+        (await SendAsync($"DELETE locks/NAME?holderId={delay["holderId"]}")).Expect(204);
+
+        (await SendAsync("POST locks/NAME/acquire")).Expect(200);
+    }
+
+    [Fact]
+    public async Task Semaphore_is_deleted_by_the_ids_of_all_its_holders()
+    {
+        await SendAsync("POST semaphores/NAME/acquire", """{"limit":2}""");
+        await SendAsync("POST semaphores/NAME/acquire", """{"limit":2}""");
+        JsonNode holders = (await SendAsync("GET semaphores/NAME")).Json["holders"]!;
+        string delete = $"DELETE semaphores/NAME?force=true&holderId={holders[0]!["holderId"]}";
+
+        (await SendAsync(delete)).ExpectProblem(412, "precondition-failed");
+
+        (await SendAsync($"{delete}&holderId={holders[1]!["holderId"]}")).Expect(204);
+    }
+
+    [Theory]
+    [InlineData("holderId=")]
+    [InlineData("holderId=undefined&force=true")]
+    [InlineData("holderId=0123456789ABCDEF")]
+    [InlineData("holderId=0123456789abcdef&fencingToken=1")]
+    [InlineData("holderId=LEASE")]
+    [InlineData("MANY")]
+    public async Task Invalid_holder_id_is_rejected_and_nothing_is_revoked(string query)
+    {
+        Response held = await SendAsync("POST locks/NAME/acquire");
+        query = query
+            .Replace("MANY", string.Join('&', Enumerable.Repeat("holderId=0123456789abcdef", 101)), StringComparison.Ordinal)
+            .Replace("LEASE", held.Text("leaseId"), StringComparison.Ordinal);
+
+        Response rejected = await SendAsync($"DELETE locks/NAME?{query}");
+
+        rejected.ExpectProblem(400, "invalid-request").ExpectErrors("holderId");
+        LeaseSecret.AssertAbsent(held.Text("leaseId"), rejected.Body);
+        Assert.True(await IsHeldAsync(held));
+    }
+
+    [Theory]
+    [InlineData("token")]
+    [InlineData("leave")]
+    public async Task Partition_delay_is_shown_and_ends_by_its_token_or_by_the_leave_of_the_replaced_process(string end)
+    {
+        const string Join = """{"member":"ann","ttlMs":600000}""";
+        Response old = await SendAsync("POST groups/NAME/join", Join);
+        Assert.Equal(2, await CountPartitionsAsync(old));
+        Response current = await SendAsync("POST groups/NAME/join", Join);
+        JsonNode delay = Assert.Single((await SendAsync("GET groups/NAME")).Json["delays"]!.AsArray())!;
+        Assert.Equal("ann", (string?)delay["member"]);
+        Assert.InRange((long)delay["remainingMs"]!, 1, 600_000);
+        Assert.Single((await SendAsync("GET groups?prefix=NAME")).Json["items"]![0]!["delays"]!.AsArray());
+        (await SendAsync($"DELETE groups/NAME?member=bob&fencingToken={delay["fencingToken"]}")).Expect(412);
+        (await SendAsync($"DELETE groups/NAME?member=ann&{TokenOf(old)}")).Expect(412);
+        Assert.Equal(0, await CountPartitionsAsync(current));
+
+        (await EndAsync()).Expect(204);
+
+        Assert.Equal(2, await CountPartitionsAsync(current));
+        Assert.False((await SendAsync("GET groups/NAME")).Json.ContainsKey("delays"));
+        (await EndAsync()).Expect(end == "token" ? 412 : 410);
+        Assert.True(await IsHeldAsync(current));
+
+        Task<Response> EndAsync() =>
+            end == "token"
+                ? SendAsync($"DELETE groups/NAME?member=ann&fencingToken={delay["fencingToken"]}")
+                : SendAsync("POST groups/NAME/leave", $$"""{"leaseId":"{{old.Text("leaseId")}}"}""");
+
+        async Task<int> CountPartitionsAsync(Response member)
+        {
+            Response assignment = await SendAsync(
+                "POST groups/NAME/assignment",
+                $$"""{"leaseId":"{{member.Text("leaseId")}}","partitions":2}"""
+            );
+            return assignment.Expect(200).Json["assigned"]!.AsArray().Count;
+        }
+    }
+
+    [Fact]
+    public async Task Removing_the_member_keeps_the_delay_of_the_process_that_it_replaced()
+    {
+        Response old = await SendAsync("POST groups/NAME/join", """{"member":"ann","ttlMs":600000}""");
+        await SendAsync("POST groups/NAME/assignment", $$"""{"leaseId":"{{old.Text("leaseId")}}","partitions":2}""");
+        Response current = await SendAsync("POST groups/NAME/join", """{"member":"ann"}""");
+
+        (await SendAsync($"DELETE groups/NAME?member=ann&{TokenOf(current)}")).Expect(204);
+
+        Response group = await SendAsync("GET groups/NAME");
+        Assert.Empty(group.Json["members"]!.AsArray());
+        JsonNode delay = Assert.Single(group.Json["delays"]!.AsArray())!;
+        (await SendAsync($"DELETE groups/NAME?member=ann&fencingToken={delay["fencingToken"]}")).Expect(204);
     }
 
     [Fact]
@@ -126,6 +287,7 @@ public sealed class ConditionalRevocationTests(ServiceFixture fixture)
     [InlineData("DELETE locks/NAME?MANY")]
     [InlineData("DELETE semaphores/NAME?fencingToken=1")]
     [InlineData("POST semaphores/NAME/revoke")]
+    [InlineData("POST semaphores/NAME/revoke?force=true")]
     public async Task Invalid_token_is_rejected_and_nothing_is_revoked(string revoke)
     {
         Response held = await SendAsync("POST locks/NAME/acquire");

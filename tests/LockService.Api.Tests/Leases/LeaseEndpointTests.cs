@@ -28,9 +28,12 @@ public sealed class LeaseEndpointTests(ServiceFixture fixture)
         Assert.Equal(["items", "next"], page.Expect(200).Json.Select(member => member.Key));
         Assert.Equal(_name, page.Text("next"));
         var item = Assert.Single(page.Json["items"]!.AsArray())!.AsObject();
-        Assert.Equal(["name", "held", "mode", "holders", "queueLength"], item.Select(member => member.Key));
+        Assert.Equal(["name", "held", "mode", "holders", "queueLength", "holderCount"], item.Select(member => member.Key));
         var holder = Assert.Single(item["holders"]!.AsArray())!.AsObject();
-        Assert.Equal(["owner", "mode", "fencingToken", "acquiredAt", "remainingMs", "metadata"], holder.Select(member => member.Key));
+        Assert.Equal(
+            ["owner", "mode", "fencingToken", "acquiredAt", "remainingMs", "metadata", "holderId"],
+            holder.Select(member => member.Key)
+        );
         Assert.Equal(granted.Number("fencingToken"), (long)holder["fencingToken"]!);
         Assert.Equal($"{_name}.2", (string)Assert.Single(next.Json["items"]!.AsArray())!["name"]!);
         Assert.True(next.Json.ContainsKey("next") && next.Json["next"] is null);

@@ -86,7 +86,18 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
         Assert.InRange(int.Parse(refused.Headers["Retry-After"], System.Globalization.CultureInfo.InvariantCulture), 1, 60);
         Assert.Contains("lock delay", refused.Text("detail"), StringComparison.Ordinal);
         Assert.Equal(
-            ["name", "held", "mode", "holders", "waiters", "queueLength", "lockDelayRemainingMs", "lockDelayTokens"],
+            [
+                "name",
+                "held",
+                "mode",
+                "holders",
+                "waiters",
+                "queueLength",
+                "lockDelayRemainingMs",
+                "lockDelayTokens",
+                "holderCount",
+                "delays",
+            ],
             state.Expect(200).Json.Select(member => member.Key)
         );
         Assert.False((bool)state.Json["held"]!);
@@ -105,5 +116,10 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
         fixture.Caller.PostAsync($"{Lock}/renew", $$"""{"leaseId":"{{granted.Text("leaseId")}}"}""");
 
     private Task<Response> ForceReleaseAsync(string query = "", string? key = null) =>
-        fixture.Caller.SendAsync(HttpMethod.Delete, Lock + query, null, key is null ? [] : [("Idempotency-Key", key)]);
+        fixture.Caller.SendAsync(
+            HttpMethod.Delete,
+            $"{Lock}?force=true{query.Replace('?', '&')}",
+            null,
+            key is null ? [] : [("Idempotency-Key", key)]
+        );
 }

@@ -31,7 +31,7 @@ public sealed class LockEventEndpointTests : IClassFixture<LockEventEndpointTest
         ReceivedEvent first = await events.NextAsync();
         Response held = await AcquireAsync();
 
-        (await _service.Caller.SendAsync(HttpMethod.Delete, _lock, null)).Expect(204);
+        (await _service.Caller.SendAsync(HttpMethod.Delete, $"{_lock}?force=true", null)).Expect(204);
 
         ReceivedEvent revoked = await events.NextAsync();
         Assert.Equal(("resync", "{}"), (first.Event, first.Data.ToJsonString()));
@@ -131,7 +131,7 @@ public sealed class LockEventEndpointTests : IClassFixture<LockEventEndpointTest
         Task<Response> waiting = AcquireAsync("""{"owner":"second","waitMs":60000}""");
         Assert.Equal("queued", (await events.NextAsync()).Event);
 
-        (await _service.Caller.SendAsync(HttpMethod.Delete, _lock, null)).Expect(204);
+        (await _service.Caller.SendAsync(HttpMethod.Delete, $"{_lock}?force=true", null)).Expect(204);
 
         Assert.Equal("revoked", (await lease.NextAsync()).Event);
         ReceivedEvent revoked = await events.NextAsync();

@@ -20,8 +20,8 @@ public sealed class DisconnectedClientTests(DisconnectedClientTests.StallingServ
     private const string Candidate = """{"candidate":"a","ttlMs":600000}""";
 
     [Theory]
-    [InlineData($"POST locks/a/acquire {LongLease}", "DELETE locks/a")]
-    [InlineData($"POST elections/a/campaign {Candidate}", "DELETE elections/a")]
+    [InlineData($"POST locks/a/acquire {LongLease}", "DELETE locks/a?force=true")]
+    [InlineData($"POST elections/a/campaign {Candidate}", "DELETE elections/a?force=true")]
     [InlineData($"POST elections/b/campaign {Candidate}", """POST elections/b/proclaim {"leaseId":"LEASE","value":2}""")]
     [InlineData("""POST semaphores/a/acquire {"limit":1,"ttlMs":600000}""", "DELETE semaphores/a?force=true")]
     [InlineData("""PUT semaphores/b {"limit":1}""", "DELETE semaphores/b")]

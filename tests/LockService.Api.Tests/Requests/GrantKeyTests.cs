@@ -28,6 +28,32 @@ public sealed class GrantKeyTests(ServiceFixture fixture)
         (await fixture.Caller.PostAsync(path, body, (Header, $"{Guid.NewGuid()}"))).Expect(200);
     }
 
+    /// <summary>Most HTTP clients and proxies join the values of a repeated header with commas.</summary>
+    [Fact]
+    public async Task Key_that_is_sent_twice_is_reported_as_such()
+    {
+        Response rejected = await fixture.Caller.PostAsync(
+            $"/v1/locks/{_name}/acquire",
+            "{}",
+            (Header, $"{Guid.NewGuid()}, {Guid.NewGuid()}")
+        );
+
+        Assert.Contains("must be sent once", rejected.ExpectProblem(400, "invalid-request").Text("detail"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Verify_ignores_a_key()
+    {
+        string verify = $"/v1/locks/{_name}/verify";
+        Response held = await fixture.Caller.PostAsync($"/v1/locks/{_name}/acquire", "{}");
+        string body = $$"""{"leaseId":"{{held.Text("leaseId")}}"}""";
+        Assert.Equal("""{"valid":true}""", (await fixture.Caller.PostAsync(verify, body, (Header, "k"))).Body);
+
+        (await fixture.Caller.PostAsync($"/v1/locks/{_name}/release", body)).Expect(204);
+
+        Assert.Equal("""{"valid":false}""", (await fixture.Caller.PostAsync(verify, body, (Header, "k"))).Body);
+    }
+
     [Theory]
     [InlineData("8e03978e-40d5-43e8-bc93-6894a57f9324", 200)]
     [InlineData("\"8E03978E-40D5-43E8-BC93-6894A57F9324\"", 200)]

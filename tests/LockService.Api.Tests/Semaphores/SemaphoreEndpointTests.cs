@@ -22,10 +22,16 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
         );
         Assert.Equal((2, 45_000), (granted.Number("permits"), granted.Number("ttlMs")));
         Response state = (await fixture.Caller.GetAsync(_semaphore)).Expect(200);
-        Assert.Equal(["name", "limit", "available", "holders", "waiters", "queueLength"], state.Json.Select(member => member.Key));
+        Assert.Equal(
+            ["name", "limit", "available", "holders", "waiters", "queueLength", "holderCount"],
+            state.Json.Select(member => member.Key)
+        );
         Assert.Equal((5, 3), (state.Number("limit"), state.Number("available")));
         JsonObject holder = state.Json["holders"]![0]!.AsObject();
-        Assert.Equal(["owner", "permits", "fencingToken", "acquiredAt", "remainingMs", "metadata"], holder.Select(member => member.Key));
+        Assert.Equal(
+            ["owner", "permits", "fencingToken", "acquiredAt", "remainingMs", "metadata", "holderId"],
+            holder.Select(member => member.Key)
+        );
         Response lease = (await fixture.Caller.GetAsync($"/v1/leases/{granted.Text("leaseId")}")).Expect(200);
         Assert.Equal(("semaphore", 2, false), (lease.Text("kind"), lease.Number("permits"), lease.Json.ContainsKey("mode")));
         (await PostAsync("renew", $$"""{"leaseId":"{{granted.Text("leaseId")}}"}""")).Expect(200);

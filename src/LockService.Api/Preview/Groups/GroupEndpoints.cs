@@ -93,7 +93,7 @@ internal static class GroupEndpoints
     }
 
     /// <summary>Leave a group</summary>
-    /// <remarks>Ends the member's lease. Its partitions are reassigned to the other members.</remarks>
+    /// <remarks>Ends the member's lease. Its partitions are reassigned to the other members. For a process that a join has replaced, it ends the delay of its partitions.</remarks>
     private static async Task<Results<NoContent, LeaseLost>> LeaveAsync(ResourceRequest<ReleaseRequest> request, GroupRecipe groups)
     {
         bool hasLeft = await groups.LeaveAsync(request.Name, request.Body.LeaseId);
@@ -103,7 +103,8 @@ internal static class GroupEndpoints
     /// <summary>Remove a member</summary>
     /// <remarks>
     /// Revokes a member's lease and reassigns its partitions at once. Send the member's `fencingToken` to spare a process that has joined
-    /// under the same name since. The member gets `lease-lost` on its next request, and can join again.
+    /// under the same name since. The member gets `lease-lost` on its next request, and can join again. With the token of one of the
+    /// group's `delays`, the request ends only that delay: do that only if the replaced process has stopped.
     /// </remarks>
     private static async Task<Results<NoContent, ResourceNotFound, PreconditionFailed>> RemoveAsync(
         NameInPath path,
@@ -121,7 +122,7 @@ internal static class GroupEndpoints
 
         return lease.Tokens is null
             ? new ResourceNotFound($"The group '{path.Name}' has no member '{member.Name}'.")
-            : PreconditionFailed.NoLeaseWithToken("member", member.Name);
+            : PreconditionFailed.NoSuchLease("member", member.Name);
     }
 
     /// <summary>Get a member's partition assignment</summary>

@@ -64,7 +64,12 @@ internal static class GroupTranslation
                     FencingToken = member.FencingToken,
                 }),
             ]
-        );
+        )
+        {
+            Delays = group.Delays is []
+                ? null
+                : [.. group.Delays.Select(delay => new PartitionDelayReply(delay.Member, delay.Token, delay.Remaining.ToMilliseconds()))],
+        };
 
     private static AssignedPartition[] ToReply(IReadOnlyList<OwnedPartition> holds) =>
         [.. holds.Select(owned => new AssignedPartition(owned.Partition, owned.FencingToken))];

@@ -136,8 +136,8 @@ internal static class OnceEndpoints
         CancellationToken cancellationToken
     )
     {
-        bool isDone = await once.RemoveAsync(path.Name, reason.ToOptions(context, key, loader), cancellationToken);
-        return isDone ? TypedResults.NoContent() : PreconditionFailed.NoLeaseWithToken("value", path.Name);
+        bool isDone = await once.RemoveAsync(path.Name, reason.ToOptions(context, key, loader.Tokens), cancellationToken);
+        return isDone ? TypedResults.NoContent() : PreconditionFailed.NoSuchLease("value", path.Name);
     }
 
     private static OnceReply ToReply(string key, LeaseGrant grant) =>

@@ -11,6 +11,20 @@ public sealed record GroupReply(
     [property: Required] string Name,
     [property: Required] long Generation,
     [property: Required] IReadOnlyList<GroupMemberReply> Members
+)
+{
+    /// <summary>The delays that keep the partitions of replaced processes unassigned; omitted if there are none.</summary>
+    public IReadOnlyList<PartitionDelayReply>? Delays { get; init; }
+}
+
+/// <summary>A delay after a join has replaced a process that may still be working on its partitions.</summary>
+/// <param name="Member">The name of the member whose process was replaced.</param>
+/// <param name="FencingToken">Remove the member with this token to end only the delay. It is not the token of any lease.</param>
+/// <param name="RemainingMs">The approximate time until the partitions are reassigned, in milliseconds.</param>
+public sealed record PartitionDelayReply(
+    [property: Required] string Member,
+    [property: Required] long FencingToken,
+    [property: Required] long RemainingMs
 );
 
 /// <summary>The publicly visible information about a group member.</summary>

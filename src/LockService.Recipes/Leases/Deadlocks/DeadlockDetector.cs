@@ -28,7 +28,11 @@ internal sealed class DeadlockDetector(LeaseStore leaseStore, ContendedLockFinde
     {
         (List<WaitEdge> edges, bool isTruncated) = await ReadEdgesAsync(isWanted, cancellationToken);
         var deadlocks = new List<IReadOnlyList<string>>();
-        foreach (IReadOnlyList<WaitEdge> deadlock in new CycleSearch(WaitEdge.WithoutOtherThreads(edges)).FindAll())
+        foreach (
+            IReadOnlyList<WaitEdge> deadlock in new CycleSearch(
+                WaitEdge.WithoutOtherThreads([.. edges.Where(edge => !edge.Wait.IsDelay)])
+            ).FindAll()
+        )
         {
             if (await IsStillPresentAsync(deadlock, cancellationToken))
             {

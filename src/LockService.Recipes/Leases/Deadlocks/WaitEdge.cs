@@ -10,16 +10,18 @@ namespace LockService.Recipes.Leases.Deadlocks;
 internal sealed record WaitEdge(string Lock, string Waiter, string Blocker, LockWait Wait)
 {
     /// <summary>
-    /// Returns the edges of one lock: from each waiter to the incompatible holders and to the waiters directly ahead of it. Edges to
+    /// Returns the edges of one lock: from each waiter to the incompatible holders, to a lock delay and to the waiters directly ahead of it. Edges to
     /// waiters further ahead follow transitively, and would make the graph quadratic in size.
     /// </summary>
     internal static IEnumerable<WaitEdge> Of(string name, LeaseDocument document, DateTimeOffset now)
     {
         var before = new List<Waiter>();
+        Holder[] delay = [.. document.Holders.Where(holder => holder.IsDelay).Take(1)];
         foreach (Waiter waiter in document.Waiters)
         {
             IEnumerable<(string Node, string Owner, bool Holds)> blocking = document
                 .Holders.Where(holder => !holder.IsDelay && IsBlocked(waiter, holder.Mode))
+                .Concat(delay)
                 .Select(ahead => (ahead.Node, ahead.Owner, true))
                 .Concat(before.Where(ahead => IsBlocked(waiter, ahead.Lease.Mode)).Select(ahead => (ahead.Node, ahead.Lease.Owner, false)));
             foreach ((string node, string owner, bool holds) in blocking)
@@ -35,6 +37,9 @@ internal sealed record WaitEdge(string Lock, string Waiter, string Blocker, Lock
                         holds,
                         now > waiter.Lease.Since ? now - waiter.Lease.Since : TimeSpan.Zero
                     )
+                    {
+                        IsDelay = Holder.IsDelayNode(node),
+                    }
                 );
             }
 

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json.Serialization;
 using LockService.Store;
 
@@ -65,6 +67,11 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
     /// <summary>The approximate size in the document's znode.</summary>
     [JsonIgnore]
     internal int Bytes => (DelayMs > 0 ? 195 : 125) + StoredJson.SizeOf(Owner);
+
+    /// <summary>
+    /// The public id of the entry with this znode: 16 hex digits. The znode's name is the lease's secret, so the id is a digest of it.
+    /// </summary>
+    internal static string IdOf(string node) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(node)), 0, 8);
 
     internal static string NewDelayNode() => DelayPrefix + RandomSource.Hex(16);
 

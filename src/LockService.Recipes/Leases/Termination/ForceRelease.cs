@@ -1,6 +1,7 @@
 using System.Globalization;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
+using LockService.Recipes.Leases.Reading;
 using LockService.Store;
 using LockService.Store.Commit;
 using LockService.Store.Idempotency;
@@ -11,7 +12,7 @@ using Microsoft.Extensions.Logging;
 namespace LockService.Recipes.Leases.Termination;
 
 /// <summary>
-/// Revokes the leases on a resource and ends the lock delays that are already running: those with the given tokens, or else all. A revoked
+/// Revokes the leases on a resource and ends the lock delays that are already running: those that are named, or else all. A revoked
 /// lease that has a lock delay starts that delay. Waiters keep their positions, and are granted leases once the resource is available.
 /// </summary>
 /// <remarks>
@@ -22,6 +23,7 @@ internal sealed partial class ForceRelease(
     LeaseStore leaseStore,
     LeaseTerminator terminator,
     LeaseRepair repair,
+    LeaseReader leaseReader,
     StoreClient store,
     BatchedReads reads,
     CommitPipelines pipelines,
@@ -37,7 +39,7 @@ internal sealed partial class ForceRelease(
     private const int MaxNamed = 20;
 
     /// <summary>Revokes the given leases and no others, with one transaction for every <see cref="MaxAtOnce"/> leases.</summary>
-    /// <returns>False if the request names tokens and has ended no lease. It then leaves no idempotency record.</returns>
+    /// <returns>False if the request names leases and has ended no lease. It then leaves no idempotency record.</returns>
     internal async Task<bool> RevokeAsync(Targets targets, ForceReleaseOptions options, IdempotencyRecord? record, Deadline deadline)
     {
         bool hasEndedAny = false;
@@ -77,8 +79,15 @@ internal sealed partial class ForceRelease(
     /// Reads the current holders that the request includes, and their leases. An unconditional request discards the resource if its data is
     /// unreadable.
     /// </summary>
+    /// <exception cref="InUseException">See <see cref="ForceReleaseOptions.EndsOnlyIdentified"/>.</exception>
     internal async Task<Targets> ReadHoldersAsync(LeaseResource resource, ForceReleaseOptions options, Deadline deadline)
     {
+        if (options is { EndsOnlyIdentified: true, IsConditional: false })
+        {
+            await ThrowIfHeldAsync(resource);
+            return new Targets(resource, []);
+        }
+
         LeaseRepository repository = leaseStore.Of(resource.Kind);
         Targets targets = await ReadTargetsAsync();
         if (Array.TrueForAll(targets.Victims, victim => victim.Lease is not null))
@@ -93,7 +102,13 @@ internal sealed partial class ForceRelease(
         async Task<Targets> ReadTargetsAsync()
         {
             LeaseDocument document = await ReadOrDiscardAsync();
-            return await ReadLeasesAsync(resource, Array.FindAll(document.Holders, options.Includes), deadline);
+            Holder[] included = Array.FindAll(document.Holders, options.Includes);
+            if (options is { EndsOnlyIdentified: true, HolderIds: null })
+            {
+                ThrowIfTokenIsShared(included);
+            }
+
+            return await ReadLeasesAsync(resource, included, deadline);
         }
 
         Task<LeaseDocument> ReadOrDiscardAsync()
@@ -143,6 +158,35 @@ internal sealed partial class ForceRelease(
         return new Targets(
             resource,
             [.. holders.Zip(nodes, (holder, node) => new Victim(holder, node is null ? null : LeaseRecord.Parse(node.Data)))]
+        );
+    }
+
+    private static void ThrowIfTokenIsShared(Holder[] holders)
+    {
+        foreach ((long token, int count) in holders.Where(holder => !holder.IsDelay).CountBy(holder => holder.Token))
+        {
+            if (count > 1)
+            {
+                throw new InUseException(
+                    $"{count} holders share the fencing token {token}, so nothing was revoked. Send the holderId of the one that you mean, or add force=true to revoke them all."
+                );
+            }
+        }
+    }
+
+    private async Task ThrowIfHeldAsync(LeaseResource resource)
+    {
+        LeaseResourceState state = await leaseReader.ReadAsync(resource, CancellationToken.None);
+        if (state is { HolderCount: 0, Delays: [] })
+        {
+            return;
+        }
+
+        string path = $"/v1/{resource.Kind.Folder}/{{name}}";
+        throw new InUseException(
+            resource.Kind == LeaseKind.Election
+                ? $"The election '{resource.Name}' has a leader, and was not changed. To step down, POST your leaseId to {path}/resign. To depose the leader, send its term as fencingToken, or force=true for any leader."
+                : $"The lock '{resource.Name}' is held or in its lock delay, and was not changed. To release your own lease, POST its leaseId to {path}/release. To revoke another, send its holderId, or force=true for all."
         );
     }
 
