@@ -95,7 +95,7 @@ jobs:
       - run: tests/five-calls.sh http://localhost:8080
       - name: Make the same calls with the embedded store, over IPv6
         run: |
-          docker run --detach --name embedded --network host --env ASPNETCORE_HTTP_PORTS=8081 \
+          docker run --detach --name embedded --network host --volume embedded:/data --env ASPNETCORE_HTTP_PORTS=8081 \
             --env LockService__Store=embedded --env LockService__Anonymous=true lockservice
           curl --fail --silent --retry 60 --retry-delay 1 --retry-all-errors 'http://[::1]:8081/readyz'
           tests/five-calls.sh 'http://[::1]:8081'
