@@ -17,6 +17,8 @@ updates:
     ignore:
       # openapi-typescript needs the compiler API of TypeScript 6, which has this name. TypeScript 7 is installed as @typescript/native.
       - { dependency-name: typescript, update-types: ["version-update:semver-major"] }
+      # The types are those of the oldest supported Node.js.
+      - { dependency-name: "@types/node", update-types: ["version-update:semver-major"] }
   - package-ecosystem: maven
     directories: [/clients/java]
     schedule: { interval: monthly }
