@@ -12,7 +12,7 @@ internal static class QueueExamples
     private const string QueueReply = """
         { "name": "emails", "ready": 12, "delayed": 0, "leased": 3, "deadLettered": 1, "oldestAgeMs": 4200, "paused": false,
           "settings": { "maxLength": 100000, "maxDeliveries": 5, "backoffMs": 1000, "maxBackoffMs": 300000, "onDeadLetter": "stop", "deduplicate": "window",
-            "deduplicationWindowMs": 300000 }, "asOf": "6d0e2c97b1f04a35-1207-0-0-0-0-0-58-0-0-0-0" }
+            "deduplicationWindowMs": 300000, "maxHoldMs": 0 }, "asOf": "6d0e2c97b1f04a35-1207-0-0-0-0-0-58-0-0-0-0" }
         """;
 
     private const string DeadMessage = $$"""
@@ -58,7 +58,7 @@ internal static class QueueExamples
             ["listenToQueue"] = $$$"""
                 event: resync
                 id: 5f0c1a7e90b2-17
-                data: {"name":"emails","ready":12,"delayed":0,"leased":3,"deadLettered":0,"oldestAgeMs":4200,"paused":false,"settings":{"maxLength":100000,"maxDeliveries":5,"backoffMs":1000,"maxBackoffMs":300000,"onDeadLetter":"stop","deduplicate":"window","deduplicationWindowMs":300000}}
+                data: {"name":"emails","ready":12,"delayed":0,"leased":3,"deadLettered":0,"oldestAgeMs":4200,"paused":false,"settings":{"maxLength":100000,"maxDeliveries":5,"backoffMs":1000,"maxBackoffMs":300000,"onDeadLetter":"stop","deduplicate":"window","deduplicationWindowMs":300000,"maxHoldMs":0}}
 
                 event: dead-lettered
                 id: 5f0c1a7e90b2-18

@@ -1,6 +1,7 @@
 using System.Reflection;
 using LockService.Api.Problems;
 using LockService.Contracts.Queues;
+using LockService.Recipes.Queues;
 using Microsoft.AspNetCore.Http.Metadata;
 
 namespace LockService.Api.Queues;
@@ -12,7 +13,7 @@ internal static class QueueProblems
         QueueErrorCodes.Full,
         409,
         "The queue is full",
-        "The queue 'emails' has reached its limit of 100000 messages."
+        new QueueFullException("emails", 100_000).Message
     )
     {
         RetryAfter = TimeSpan.FromSeconds(1),

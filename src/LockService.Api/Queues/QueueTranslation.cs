@@ -62,6 +62,7 @@ internal static class QueueTranslation
             OnDeadLetter = (Recipes.Queues.DeadLetterEffect?)request.OnDeadLetter ?? current.OnDeadLetter,
             Deduplicate = (Recipes.Queues.DeduplicationScope?)request.Deduplicate ?? current.Deduplicate,
             DeduplicationWindow = Durations.FromMilliseconds(request.DeduplicationWindowMs) ?? current.DeduplicationWindow,
+            MaxHold = Durations.FromMilliseconds(request.MaxHoldMs) ?? current.MaxHold,
         };
         if (changed.Backoff > changed.MaxBackoff)
         {
@@ -108,7 +109,10 @@ internal static class QueueTranslation
             (Contracts.Queues.DeadLetterEffect)settings.OnDeadLetter,
             (Contracts.Queues.DeduplicationScope)settings.Deduplicate,
             settings.DeduplicationWindow.ToMilliseconds()
-        );
+        )
+        {
+            MaxHoldMs = settings.MaxHold.ToMilliseconds(),
+        };
 
     internal static QueueMessageReply ToReply(this ListedMessage message) =>
         new(
@@ -132,7 +136,12 @@ internal static class QueueTranslation
             message.Owner,
             message.HeldFor?.ToMilliseconds(),
             message.BlocksGroup ? true : null
-        );
+        )
+        {
+            RemainingMs = message.Remaining?.ToMilliseconds(),
+            Revoked = message.IsRevoked ? true : null,
+            BlockedBy = message.BlockedBy,
+        };
 
     internal static MessageReply ToReply(this LeasedMessage message) =>
         new(

@@ -17,6 +17,7 @@ public sealed record NackReply([property: Required] int Nacked, [property: Requi
 /// <summary>The result of extending message leases.</summary>
 /// <param name="Extended">The number of leases that were extended.</param>
 /// <param name="Lost">
-/// The ids of the leases that were not extended, because they had already ended or the message's `ttlMs` has expired.
+/// The ids of the leases that were not extended, because they had already ended, the message's `ttlMs` has expired, or the
+/// delivery has reached the queue's `maxHoldMs`.
 /// </param>
 public sealed record ExtendReply([property: Required] int Extended, [property: Required] IReadOnlyList<string> Lost);

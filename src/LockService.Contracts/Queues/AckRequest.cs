@@ -26,7 +26,7 @@ public sealed record NackRequest
 
     /// <summary>
     /// `failed` counts the delivery towards `maxDeliveries`, and retries the message after a backoff. `released` returns the message without
-    /// counting the delivery. `rejected` makes the message a dead letter at once.
+    /// counting the delivery, unless it has reached the queue's `maxHoldMs`. `rejected` makes the message a dead letter at once.
     /// </summary>
     [DefaultValue("failed")]
     public NackOutcome Outcome { get; set; }

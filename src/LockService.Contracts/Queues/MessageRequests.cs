@@ -38,6 +38,12 @@ public sealed record PurgeRequest
     [Required]
     public PurgedState? State { get; set; }
 
+    /// <summary>
+    /// Delete only messages of this group. To cancel a group, use the state `all`: deleting only its dead letter lets the rest continue.
+    /// </summary>
+    [Text(NewMessage.MaxKeyLength)]
+    public string? GroupId { get; set; }
+
     /// <summary>The `asOf` of a queue state that you have read. Messages that were enqueued or have changed since are kept.</summary>
     public string? AsOf { get; set; }
 }

@@ -91,7 +91,11 @@ public sealed record QueueSettingsReply(
     [property: Required] DeadLetterEffect OnDeadLetter,
     [property: Required] DeduplicationScope Deduplicate,
     [property: Required] long DeduplicationWindowMs
-);
+)
+{
+    /// <summary>The time after a dequeue from which its leases cannot be extended, in milliseconds. 0 means no limit.</summary>
+    public long MaxHoldMs { get; init; }
+}
 
 /// <summary>A page of a queue's messages, by priority and age.</summary>
 /// <param name="Items">The messages.</param>
@@ -112,8 +116,8 @@ public sealed record QueueMessagesReply(
 /// <param name="GroupId">The message group. Omitted if the message has none.</param>
 /// <param name="AvailableAt">When a delayed message becomes ready (wall-clock time, for display). Omitted in other states.</param>
 /// <param name="Version">
-/// An opaque value that changes with the message's state and with each delivery, but not with an extension. Send it to make a change
-/// conditional.
+/// An opaque value that changes with the message's state and with each delivery, but not with an extension or a revocation. Send it to
+/// make a change conditional.
 /// </param>
 /// <param name="Owner">The `owner` of the consumer that holds the message. Omitted unless the message is leased.</param>
 /// <param name="HeldMs">The time since the current delivery began, in milliseconds. Omitted unless the message is leased.</param>
@@ -132,13 +136,23 @@ public sealed record QueueMessageReply(
     string? Owner = null,
     long? HeldMs = null,
     bool? BlocksGroup = null
-);
+)
+{
+    /// <summary>The time until the lease expires unless it is extended, in milliseconds (for display). Omitted unless the message is leased.</summary>
+    public long? RemainingMs { get; init; }
+
+    /// <summary>True if the message is leased, but the lease has been revoked and is running out. Omitted otherwise.</summary>
+    public bool? Revoked { get; init; }
+
+    /// <summary>The id of the dead letter behind which the message waits. Omitted if there is none, and in a list without `groupId`.</summary>
+    public string? BlockedBy { get; init; }
+}
 
 /// <summary>One delivery in a message's history.</summary>
 /// <param name="At">When the message was delivered (wall-clock time, for display).</param>
 /// <param name="Ended">How the delivery ended: `leased` (still in progress), the `outcome` of its nack, or `expired`.</param>
 /// <param name="Owner">The `owner` of the consumer that received the message.</param>
-/// <param name="Reason">The reason that the consumer sent with its nack, if any.</param>
+/// <param name="Reason">The reason that the consumer sent with its nack, or a note that the delivery was revoked or ran out of time.</param>
 public sealed record DeliveryReply(
     [property: Required] DateTimeOffset At,
     [property: Required] DeliveryEnd Ended,

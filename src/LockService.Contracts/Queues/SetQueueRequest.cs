@@ -50,6 +50,14 @@ public sealed record SetQueueRequest : IValidatableObject
     [Range(MinWindowMs, MaxWindowMs)]
     public long? DeduplicationWindowMs { get; set; }
 
+    /// <summary>
+    /// The time limit for a handler, in milliseconds from its dequeue. An older lease cannot be extended, so it expires and the delivery
+    /// counts as failed. A lease is never shortened, so keep `leaseMs` well below the limit. A delivery that began without a limit counts
+    /// from its next extension. 0 means no limit. A new queue has 0.
+    /// </summary>
+    [Range(0, NewMessage.MaxDelayMs)]
+    public long? MaxHoldMs { get; set; }
+
     /// <inheritdoc/>
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {

@@ -25,6 +25,15 @@ public sealed record ListedMessage(
     /// <summary>The time since the current delivery began; null if the message is not leased.</summary>
     public TimeSpan? HeldFor { get; init; }
 
+    /// <summary>About how long until the lease expires unless it is extended; null if the message is not leased.</summary>
+    public TimeSpan? Remaining { get; init; }
+
+    /// <summary>Whether the message is leased, but an operator has revoked the lease.</summary>
+    public bool IsRevoked { get; init; }
+
+    /// <summary>The id of the dead letter behind which the message waits; null if there is none. Not set in a list of all groups.</summary>
+    public string? BlockedBy { get; init; }
+
     /// <summary>Whether the message is a dead letter behind which its group waits.</summary>
     public bool BlocksGroup { get; init; }
 

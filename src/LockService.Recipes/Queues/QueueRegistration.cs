@@ -25,6 +25,8 @@ internal static class QueueRegistration
         services.AddRecipe<QueueRecipe>();
         services.AddSingleton<QueueWriter>();
         services.AddSingleton<QueueStore>();
+        services.AddSingleton<GroupIdCache>();
+        services.AddSingleton<BlockedGroupSearch>();
         services.AddSingleton<QueueInboxes>();
         services.AddSingleton<DeliveryExpiryTracker>();
         services.AddSingleton<TransitionWriter>();

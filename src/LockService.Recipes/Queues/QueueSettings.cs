@@ -57,6 +57,14 @@ public sealed record QueueSettings : StoredRecord
     [JsonRequired]
     public TimeSpan DeduplicationWindow { get; init; } = TimeSpan.FromMinutes(5);
 
+    /// <summary>The age of a delivery from which its lease cannot be extended. Default zero for no limit, at most 7 days.</summary>
+    /// <remarks>
+    /// A new setting must come last. An instance that does not know it writes it after the others, and must compute the same
+    /// <see cref="Version"/>.
+    /// </remarks>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public TimeSpan MaxHold { get; init; }
+
     /// <summary>A hash of the settings, which serves as their entity tag. Equal settings have the same version.</summary>
     internal long Version =>
         BinaryPrimitives.ReadInt64BigEndian(
@@ -88,6 +96,8 @@ public sealed record QueueSettings : StoredRecord
             || !Enum.IsDefined(Deduplicate)
             || DeduplicationWindow < TimeSpan.FromSeconds(1)
             || DeduplicationWindow > s_maxDeduplicationWindow
+            || MaxHold < TimeSpan.Zero
+            || MaxHold > NewMessage.MaxDelay
         )
         {
             throw new ArgumentOutOfRangeException(nameof(MaxLength), this, "A queue setting is out of range.");

@@ -64,32 +64,98 @@ public sealed class OperatorActionTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Revoked_delivery_is_lost_and_the_message_is_delivered_again_even_after_its_last_delivery()
+    public async Task Revoked_delivery_is_lost_but_stays_leased_until_a_forced_revocation_fails_it()
     {
-        (await fixture.Caller.SendAsync(HttpMethod.Put, Queue, """{"maxDeliveries":1,"backoffMs":300000}""")).Expect(200);
+        (await fixture.Caller.SendAsync(HttpMethod.Put, Queue, """{"maxDeliveries":2,"backoffMs":0}""")).Expect(200);
         string id = await EnqueueAsync("""{"body":1,"groupId":"g"}""");
         string hung = LeasesOf(await DequeueAsync());
         Response seen = await MessageAsync(id);
+        string version = seen.Text("version");
         Assert.Equal("mailer-2", seen.Text("owner"));
         Assert.InRange(seen.Number("heldMs"), 0, 600_000);
+        Assert.Null(seen.Json["revoked"]);
         (await PostAsync("extend", $$"""{{{hung}},"leaseMs":900000}""")).Expect(200);
 
-        (await RevokeAsync(id, seen.Text("version"), ("Idempotency-Key", "k"))).Expect(204);
+        (await RevokeAsync(id, version, ("Idempotency-Key", "k"))).Expect(204);
 
         (await PostAsync("extend", $"{{{hung}}}")).ExpectProblem(410, "lease-lost");
         (await PostAsync("ack", $"{{{hung}}}")).ExpectProblem(410, "lease-lost");
+        Response revoked = await MessageAsync(id);
+        Assert.Equal(("leased", true, version), (revoked.Text("state"), (bool)revoked.Json["revoked"]!, revoked.Text("version")));
+        Assert.InRange(revoked.Number("remainingMs"), 600_001, 900_000);
+
+        (await RevokeAsync(id, $"{version}&force=yes")).ExpectProblem(400, "invalid-request");
+        (await RevokeAsync(id, $"{version}&force=true")).Expect(204);
         Response ready = await MessageAsync(id);
         Assert.Equal("Revoked by an operator.", (string)ready.Json["deliveries"]![0]!["reason"]!);
-        Assert.Null(ready.Json["owner"]);
+        Assert.All((string[])["owner", "revoked", "remainingMs"], field => Assert.Null(ready.Json[field]));
         (await RevokeAsync(id, ready.Text("version"))).ExpectProblem(412, "precondition-failed");
 
-        JsonNode next = await DequeueAsync();
-        Assert.Equal(2, (int)next["deliveryCount"]!);
-        (await RevokeAsync(id, seen.Text("version"))).ExpectProblem(412, "precondition-failed");
-        (await RevokeAsync(id, seen.Text("version"), ("Idempotency-Key", "k"))).Expect(204);
+        Assert.Equal(2, (int)(await DequeueAsync())["deliveryCount"]!);
+        (await RevokeAsync(id, version)).ExpectProblem(412, "precondition-failed");
+        (await RevokeAsync(id, version, ("Idempotency-Key", "k"))).Expect(204);
         (await PostAsync($"messages/{id}/revoke", null)).ExpectProblem(400, "invalid-request");
-        (await PostAsync("ack", $"{{{LeasesOf(next)}}}")).Expect(200);
-        (await RevokeAsync(id, seen.Text("version"))).ExpectProblem(404, "message-not-found");
+        (await RevokeAsync(id, $"{(await MessageAsync(id)).Text("version")}&force=true")).Expect(204);
+        Assert.Equal("""{"purged":1}""", (await PostAsync("purge", """{"state":"dead"}""")).Body);
+        (await RevokeAsync(id, version)).ExpectProblem(404, "message-not-found");
+    }
+
+    [Fact]
+    public async Task Blocked_group_that_fills_the_queue_can_be_found_listed_and_cancelled()
+    {
+        const string group = "a&b=c/é +";
+        (await fixture.Caller.SendAsync(HttpMethod.Put, Queue, """{"maxLength":3}""")).Expect(200);
+        await EnqueueAsync($$"""{"body":1,"groupId":"{{group}}"}""");
+        string waiting = await EnqueueAsync($$"""{"body":2,"groupId":"{{group}}"}""");
+        string dead = await RejectNextAsync();
+        await EnqueueAsync("""{"body":3,"groupId":"healthy"}""");
+        string behindLease = await EnqueueAsync("""{"body":4,"groupId":"healthy"}""");
+        await DequeueAsync();
+
+        Response full = (await PostAsync("enqueue", """{"body":5}""")).Expect(409);
+        Assert.Contains("blockedGroups", full.Text("detail"), StringComparison.Ordinal);
+        Assert.Equal(dead, (await MessageAsync(waiting)).Text("blockedBy"));
+        Assert.Null((await MessageAsync(dead)).Json["blockedBy"]);
+        Assert.Null((await MessageAsync(behindLease)).Json["blockedBy"]);
+        Response page = (await fixture.Caller.GetAsync($"{Queue}/messages?groupId={Uri.EscapeDataString(group)}")).Expect(200);
+        JsonNode listed = Assert.Single(page.Json["items"]!.AsArray())!;
+        Assert.Equal((waiting, dead), ((string)listed["messageId"]!, (string)listed["blockedBy"]!));
+
+        Assert.Equal("""{"purged":2}""", (await PostAsync("purge", $$"""{"state":"all","groupId":"{{group}}"}""")).Body);
+        Assert.Equal("""{"purged":1}""", (await PostAsync("purge", """{"state":"all","groupId":"healthy"}""")).Body);
+        Assert.Equal(1, (await StateAsync()).Number("leased"));
+    }
+
+    [Theory]
+    [InlineData("a", 0)]
+    [InlineData("a", 129)]
+    [InlineData("\n", 1)]
+    public async Task Invalid_group_id_is_rejected_and_purges_nothing(string character, int length)
+    {
+        string group = string.Concat(Enumerable.Repeat(character, length));
+        await EnqueueAsync("""{"body":1}""");
+
+        (await fixture.Caller.GetAsync($"{Queue}/messages?groupId={Uri.EscapeDataString(group)}")).ExpectProblem(400, "invalid-request");
+        (await PostAsync("purge", new JsonObject { ["state"] = "all", ["groupId"] = group }.ToJsonString())).ExpectProblem(
+            400,
+            "invalid-request"
+        );
+
+        Assert.Equal(1, (await StateAsync()).Number("ready"));
+    }
+
+    [Fact]
+    public async Task Time_limit_is_kept_by_other_changes_and_removed_by_zero()
+    {
+        Assert.Equal(0, await SetAsync("{}"));
+        Assert.Equal(1, await SetAsync("""{"maxHoldMs":1}"""));
+        Assert.Equal(1, await SetAsync("""{"maxLength":5}"""));
+        (await fixture.Caller.SendAsync(HttpMethod.Put, Queue, """{"maxHoldMs":-1}""")).ExpectProblem(400, "invalid-request");
+        (await fixture.Caller.SendAsync(HttpMethod.Put, Queue, """{"maxHoldMs":604800001}""")).ExpectProblem(400, "invalid-request");
+        Assert.Equal(0, await SetAsync("""{"maxHoldMs":0}"""));
+
+        async Task<long> SetAsync(string json) =>
+            (long)(await fixture.Caller.SendAsync(HttpMethod.Put, Queue, json)).Expect(200).Json["settings"]!["maxHoldMs"]!;
     }
 
     [Fact]

@@ -178,7 +178,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         (await fixture.Caller.GetAsync(_queue)).ExpectProblem(404, "not-found");
 
         const string all =
-            """{"maxLength":5,"maxDeliveries":3,"backoffMs":10,"maxBackoffMs":20,"onDeadLetter":"stop","deduplicate":"until-acked","deduplicationWindowMs":60000}""";
+            """{"maxLength":5,"maxDeliveries":3,"backoffMs":10,"maxBackoffMs":20,"onDeadLetter":"stop","deduplicate":"until-acked","deduplicationWindowMs":60000,"maxHoldMs":7}""";
         Response set = await PutAsync(all);
 
         Assert.Equal(
@@ -189,7 +189,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         Assert.Null(set.Json["oldestAgeMs"]);
         Assert.Equal(all, (await PutAsync("{}")).Expect(200).Json["settings"]!.ToJsonString());
         Assert.Equal(
-            """{"maxLength":5,"maxDeliveries":0,"backoffMs":0,"maxBackoffMs":20,"onDeadLetter":"continue","deduplicate":"window","deduplicationWindowMs":60000}""",
+            """{"maxLength":5,"maxDeliveries":0,"backoffMs":0,"maxBackoffMs":20,"onDeadLetter":"continue","deduplicate":"window","deduplicationWindowMs":60000,"maxHoldMs":7}""",
             (await PutAsync("""{"maxLength":null,"maxDeliveries":0,"backoffMs":0,"onDeadLetter":"continue","deduplicate":"window"}"""))
                 .Expect(200)
                 .Json["settings"]!.ToJsonString()
@@ -204,7 +204,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         Assert.All(await Task.WhenAll(changes.Select(change => PutAsync(change))), response => response.Expect(200));
 
         Assert.Equal(
-            """{"maxLength":5,"maxDeliveries":3,"backoffMs":10,"maxBackoffMs":300000,"onDeadLetter":"stop","deduplicate":"until-acked","deduplicationWindowMs":300000}""",
+            """{"maxLength":5,"maxDeliveries":3,"backoffMs":10,"maxBackoffMs":300000,"onDeadLetter":"stop","deduplicate":"until-acked","deduplicationWindowMs":300000,"maxHoldMs":0}""",
             (await fixture.Caller.GetAsync(_queue)).Json["settings"]!.ToJsonString()
         );
     }
@@ -297,7 +297,19 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         Assert.Null(second.Json["next"]);
         JsonNode leased = Assert.Single(Items(await PeekAsync("leased")));
         Assert.Equal(
-            ["messageId", "state", "body", "priority", "deliveryCount", "enqueuedAt", "deliveries", "version", "owner", "heldMs"],
+            [
+                "messageId",
+                "state",
+                "body",
+                "priority",
+                "deliveryCount",
+                "enqueuedAt",
+                "deliveries",
+                "version",
+                "owner",
+                "heldMs",
+                "remainingMs",
+            ],
             leased.AsObject().Select(member => member.Key)
         );
         Assert.Equal((3, 1), (Body(leased), (int)leased["deliveryCount"]!));

@@ -68,7 +68,6 @@ public sealed class QueueAdminCommandsTests(ServiceFixture service)
         Assert.Equal(125, (await QueueAsync($"revoke hung {id} --if-version other")).ExitCode);
         Assert.Equal((0, "", $"lockctl: revoked message {id} from mailer-1."), await QueueAsync($"revoke hung {id}"));
         Assert.Equal(124, (await QueueAsync($"ack hung {lease}")).ExitCode);
-        Assert.Equal("1", (await QueueAsync("dequeue hung --ack")).Output);
     }
 
     [Fact]

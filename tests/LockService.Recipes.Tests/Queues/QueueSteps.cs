@@ -38,6 +38,15 @@ internal static class QueueSteps
     internal static async Task<QueueTree> TreeAsync(VirtualCluster cluster) =>
         (await new QueueNodes(cluster.Observer, "q").TreeAsync())!.Value;
 
+    /// <summary>Uses up the remaining numbers of the current segment of priority 0, as if their messages had been acknowledged.</summary>
+    internal static async Task SkipToNextSegmentAsync(VirtualCluster cluster)
+    {
+        QueueTree tree = await TreeAsync(cluster);
+        TailRecord tail = TailRecord.Parse((await cluster.Observer.GetDataAsync(tree.Tail))!.Data);
+        long next = new MessageName(0, tail.Next[0], 0).Segment.End;
+        await cluster.Observer.SetDataAsync(tree.Tail, (tail with { Next = [next, .. tail.Next.Skip(1)] }).ToBytes(), -1);
+    }
+
     /// <summary>Starts an instance with a shared clock but without sweeps, which would restore a lost timer. Dispose of it.</summary>
     internal static CoordinationInstance StartWithClock(VirtualCluster cluster, VirtualNetwork? network = null)
     {

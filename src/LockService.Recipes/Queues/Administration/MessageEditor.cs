@@ -117,12 +117,13 @@ internal sealed class MessageEditor(
         }
     }
 
-    /// <summary>Ends the delivery with the given version, and makes the message ready.</summary>
+    /// <summary>Revokes the lease of the delivery with the given version. If <paramref name="isForced"/>, the delivery also fails.</summary>
     /// <returns>False if the message does not exist.</returns>
     internal Task<bool> RevokeAsync(
         QueueTailCache tailCache,
         string messageId,
         string version,
+        bool isForced,
         IdempotencyRecord? record,
         Deadline deadline,
         CancellationToken cancellationToken
@@ -142,10 +143,17 @@ internal sealed class MessageEditor(
                 throw new QueueChangedException("The message is not leased, so it has no delivery to revoke. Nothing was changed.");
             }
 
-            DeliveryTransition revoked = new DeliveryTransition(leased, leased.Record.Revoked(tail.Record.Settings)).OrRemovalIfExpired(
-                sharedClock.Now
-            );
-            return deliveries.Plan(true, tail.Tree, [revoked], write => record?.AddTo(write, QueueOutcomeSerializer.Of([])));
+            DeliveryRecord after = leased.Record.Revoked();
+            if (isForced)
+            {
+                await sharedClock.EnsureSynchronizedAsync(cancellationToken);
+                after = after.Ended(tail.Record.Settings, DeliveryEnd.Failed, reason: null, delay: null, sharedClock.Latest);
+            }
+
+            // Every write of the record restarts its lease, so a second revocation must not write it.
+            DeliveryTransition[] transitions =
+                after == leased.Record ? [] : [new DeliveryTransition(leased, after).OrRemovalIfExpired(sharedClock.Now)];
+            return deliveries.Plan(true, tail.Tree, transitions, write => record?.AddTo(write, QueueOutcomeSerializer.Of([])));
         }
     }
 

@@ -38,12 +38,20 @@ internal sealed class QueueEditor(QueueTransactions transactions, QueueWriter wr
             TailRecord tail = before?.Record ?? new TailRecord();
             QueueSettings settings = change(tail.Settings);
             settings.ThrowIfInvalid();
-            var after = VersionedTail.AfterWrite(tree, before, tail with { Settings = settings });
+
+            // Other instances extend leases from a cached tail, and must notice a new limit. Two steps keep the pause as it is.
+            int pauseVersion = tail.PauseVersion + (before is not null && settings.MaxHold != tail.Settings.MaxHold ? 2 : 0);
+            var after = VersionedTail.AfterWrite(tree, before, tail with { Settings = settings, PauseVersion = pauseVersion });
             return new(
                 (true, settings),
                 write =>
                 {
                     writer.AddTail(write, before, after);
+                    for (int version = tail.PauseVersion; version < pauseVersion; version++)
+                    {
+                        write.SetData(tree.PauseVersion, default, version);
+                    }
+
                     record?.AddTo(write, QueueOutcomeSerializer.OfSettings(settings));
                 },
                 _ => tailCache.Update(after)

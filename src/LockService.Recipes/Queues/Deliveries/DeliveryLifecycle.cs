@@ -102,18 +102,22 @@ internal sealed class DeliveryLifecycle(
         }
     }
 
-    /// <summary>Plans a write of transitions and of the request's idempotency record. It fails if the queue has been deleted.</summary>
+    /// <summary>
+    /// Plans a write of transitions and of the request's idempotency record. It fails if the queue has been deleted. For
+    /// <paramref name="pauseVersion"/>, see <see cref="QueueTree.NewWrite"/>.
+    /// </summary>
     internal QueuePlan<T> Plan<T>(
         T result,
         QueueTree tree,
         IReadOnlyList<DeliveryTransition> transitions,
-        Action<AtomicWrite>? addRecord = null
+        Action<AtomicWrite>? addRecord = null,
+        int? pauseVersion = null
     ) =>
         new(
             result,
             write =>
             {
-                write.Check(tree.Tail, -1);
+                tree.AddCheck(write, pauseVersion);
                 AddTo(write, tree, transitions);
                 addRecord?.Invoke(write);
             },

@@ -69,7 +69,7 @@ internal sealed class DeliveryOperations(
     /// Restarts leases. A lease's duration never decreases. Otherwise a delayed extension could commit after a longer one, and the message
     /// would be redelivered while its consumer counts on the longer time.
     /// </summary>
-    /// <returns>The leases that have ended, in the order given.</returns>
+    /// <returns>The leases that have ended or cannot be extended (<see cref="SelectExtendableAsync"/>), in the order given.</returns>
     internal Task<IReadOnlyList<string>> ExtendAsync(
         QueueTailCache tailCache,
         IReadOnlyList<string> leaseIds,
@@ -84,7 +84,11 @@ internal sealed class DeliveryOperations(
             ChangeAsync(
                 tailCache,
                 wanted,
-                (leased, _) => leased with { LeaseMs = Math.Max(leased.LeaseMs, (long)atLeast.TotalMilliseconds) },
+                (leased, settings) =>
+                    leased.WithStartOfHold(settings, sharedClock.Latest) with
+                    {
+                        LeaseMs = Math.Max(leased.LeaseMs, (long)atLeast.TotalMilliseconds),
+                    },
                 isExtension: true,
                 until,
                 CancellationToken.None
@@ -171,12 +175,15 @@ internal sealed class DeliveryOperations(
             }
 
             IReadOnlyDictionary<DeliveryId, VersionedDelivery> held = await FindHeldAsync(tail.Tree, wanted, useCache, deadline);
-            if (isExtension && held.Keys.Any(id => id.Message.ExpiresAt != 0))
+            if (isExtension)
             {
-                // The lease of a message whose TTL has expired must not be extended. Wait for the shared clock first: until it is
-                // synchronized it reads 0, and no message would seem expired.
-                await sharedClock.EnsureSynchronizedAsync(cancellationToken);
-                held = held.Where(lease => !lease.Key.Message.HasExpired(sharedClock.Now)).ToDictionary();
+                int heldCount = held.Count;
+                held = await SelectExtendableAsync(held, tail.Record.Settings, cancellationToken);
+                if (useCache && held.Count < heldCount)
+                {
+                    // The limit may have been raised, and a rejection has no write whose check would reveal that.
+                    return await PlanAsync(useCache: false);
+                }
             }
 
             if (held.Count == 0)
@@ -191,8 +198,33 @@ internal sealed class DeliveryOperations(
                     new DeliveryTransition(delivery, next(delivery.Record, tail.Record.Settings)).OrRemovalIfExpired(now)
                 ),
             ];
-            return deliveries.Plan(held.Keys.ToHashSet(), tail.Tree, transitions);
+            int? pauseVersion = isExtension ? tail.Record.PauseVersion : null;
+            return deliveries.Plan(held.Keys.ToHashSet(), tail.Tree, transitions, pauseVersion: pauseVersion);
         }
+    }
+
+    /// <summary>
+    /// Leaves out the leases whose message's TTL has expired, or whose delivery has reached <see cref="QueueSettings.MaxHold"/>. They run
+    /// to their end, because their consumers count on that time.
+    /// </summary>
+    /// <remarks>
+    /// A delivery has no start if it began before the limit was set, or at an instance that does not know the limit. It then counts from
+    /// this extension.
+    /// </remarks>
+    private async Task<IReadOnlyDictionary<DeliveryId, VersionedDelivery>> SelectExtendableAsync(
+        IReadOnlyDictionary<DeliveryId, VersionedDelivery> held,
+        QueueSettings settings,
+        CancellationToken cancellationToken
+    )
+    {
+        if (held.Values.Any(delivery => delivery.Name.ExpiresAt != 0 || delivery.Record.LacksStartOfHold(settings)))
+        {
+            // Until the shared clock is synchronized it can read 0. No message would seem expired, and a hold would start too early.
+            await sharedClock.EnsureSynchronizedAsync(cancellationToken);
+        }
+
+        long now = sharedClock.Now;
+        return held.Where(lease => !lease.Key.Message.HasExpired(now) && !lease.Value.Record.IsOverdue(settings, now)).ToDictionary();
     }
 
     private static DeliveryId[] Parse(IEnumerable<string> leaseIds) =>

@@ -349,6 +349,7 @@ internal sealed class DequeueLoop(
                 continue;
             }
 
+            await leaser.PrepareAsync(tail);
             List<ReadyMessage>? ready = await LoadAndTakeAsync(requests, retriesFirst);
             if (ready is not null)
             {

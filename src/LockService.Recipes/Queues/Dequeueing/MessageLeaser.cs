@@ -22,6 +22,7 @@ internal sealed class MessageLeaser(
     QueueStore store,
     StoreQuotas quotas,
     SharedClock sharedClock,
+    GroupIdCache groupIds,
     QueueMetrics metrics,
     BackgroundWork background
 )
@@ -116,6 +117,10 @@ internal sealed class MessageLeaser(
         return isOvertaken ? LeasingResult.Overtaken : LeasingResult.Conflict;
     }
 
+    /// <summary>Waits for the shared clock if the queue's deliveries need it. Call it before <see cref="Assign"/>.</summary>
+    internal Task PrepareAsync(VersionedTail tail) =>
+        tail.Record.Settings.MaxHold > TimeSpan.Zero ? sharedClock.EnsureSynchronizedAsync(CancellationToken.None) : Task.CompletedTask;
+
     /// <summary>Distributes messages in order: the oldest request gets the first messages, as many as fit into its response.</summary>
     /// <remarks>
     /// If one message crashes its consumer, the leases of the whole batch expire. Jitter does not separate that batch if all backoffs elapse
@@ -142,13 +147,9 @@ internal sealed class MessageLeaser(
                 }
 
                 DeliveryId id = DeliveryId.New(tail.Tree.Incarnation, message.Name);
-                DeliveryRecord leased = DeliveryRecord.Leased(
-                    message.Delivery?.Record,
-                    id,
-                    request.Lease,
-                    request.Owner,
-                    sharedClock.WallMs
-                );
+                DeliveryRecord leased = DeliveryRecord
+                    .Leased(message.Delivery?.Record, id, request.Lease, request.Owner, sharedClock.WallMs)
+                    .WithStartOfHold(settings, sharedClock.Latest);
                 assigned.Add(new TakenMessage(request, message, id, leased with { Account = request.Account }));
             }
         }
@@ -217,6 +218,7 @@ internal sealed class MessageLeaser(
                 if (contents.GetValueOrDefault(message.Ready.Name) is { } content)
                 {
                     messages.Add(LeasedMessage.Of(message.Id, content, message.Record.DeliveryCount, message.Request.Lease));
+                    groupIds.Remember(tree, message.Ready.Name, content);
                     metrics.Delivered(message.Record, TimeSpan.FromMilliseconds(sharedClock.WallMs - content.EnqueuedAtMs));
                 }
             }

@@ -1,4 +1,3 @@
-using System.Text;
 using LockService.Recipes.Queues.Expiry;
 using LockService.Recipes.Queues.Indexing;
 using LockService.Recipes.Queues.Reading;
@@ -480,11 +479,7 @@ internal sealed class ReadyWindow(
                 .DistinctBy(name => name.Group),
         ];
         QueueReader reader = store.ReaderOf(client, tree);
-        NodeData?[] found = await reader.GetDataAsync([.. unknown.Select(tree.Group)], latest: false, cancellationToken);
-        List<MessageName> blocking =
-        [
-            .. MessageName.ParseAll(found.OfType<NodeData>().Select(node => Encoding.ASCII.GetString(node.Data.Span))),
-        ];
+        MessageName[] blocking = await reader.ReadBlockersAsync(unknown, cancellationToken);
         foreach (MessageName head in blocking)
         {
             _groups.SetHead(head);
@@ -501,7 +496,7 @@ internal sealed class ReadyWindow(
             Add(new ReadyMessage(back.Name, back));
         }
 
-        _hasMetBlockedGroup = blocking.Count > 0;
+        _hasMetBlockedGroup = blocking.Length > 0;
     }
 
     /// <summary>Offers a ready message to dequeues, or holds it back if another message of its group comes first.</summary>

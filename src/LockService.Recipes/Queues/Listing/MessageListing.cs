@@ -1,6 +1,7 @@
 using LockService.Recipes.Queues.Expiry;
 using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
+using LockService.Recipes.Queues.Transitions;
 using LockService.Store.Instances;
 using LockService.Store.Reads;
 using LockService.ZooKeeper;
@@ -8,15 +9,19 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Queues.Listing;
 
 /// <summary>Reads the messages of a queue without leasing them. The result is not a snapshot.</summary>
-internal sealed class MessageListing(TtlTimers ttls, QueueStore store, SharedClock sharedClock)
+internal sealed class MessageListing(TtlTimers ttls, QueueStore store, DeliveryExpiryTracker expiryTracker, SharedClock sharedClock)
 {
     /// <summary>The limit on the bytes of bodies in one page. The first message is always included.</summary>
     private const long MaxResponseBytes = 4 * 1024 * 1024;
+
+    /// <summary>The number of listed names after which a page of one group ends, however few of them belong to the group.</summary>
+    private const int MaxScannedNames = 16 * SegmentName.Size;
 
     /// <inheritdoc cref="MessageAdminRecipe.ListAsync"/>
     internal Task<Page<ListedMessage>?> ReadAsync(
         string name,
         MessageState state,
+        string? groupId,
         string after,
         int limit,
         CancellationToken cancellationToken
@@ -29,44 +34,16 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, SharedClo
                     return null;
                 }
 
-                MessageName? last = DeliveryId.MessageOf(tree.Incarnation, after);
                 QueueReader reader = store.ReaderOf(client, tree);
-                QueueFolder[] folders = SegmentContent.FoldersOf(state);
-                SegmentName[] all = await reader.ListAsync(QueueFolder.Messages, token);
-                SegmentName[] later = [.. all.Where(segment => !IsBefore(segment, last))];
-                SegmentSizes sizes = await reader.ReadSizesAsync(later, token, folders);
-                var segments = new Queue<SegmentName>(later.Where(segment => sizes.Of(state, segment) > 0));
-                var names = new Queue<MessageName>();
-                var found = new List<ListedMessage>();
-                long bytes = 0;
-                while (names.Count > 0 || segments.Count > 0)
+                string? group = groupId is null ? null : MessageName.GroupOf(groupId);
+                MessageName? last = DeliveryId.MessageOf(tree.Incarnation, after);
+                (List<ListedMessage> found, string? next) = await ReadPageAsync(reader, tree, state, group, last, limit, token);
+                if (group is not null)
                 {
-                    // Read one more than the limit to find out whether there is a next page.
-                    int missing = limit + 1 - found.Count;
-                    if (names.Count == 0)
-                    {
-                        List<SegmentName> next = Take(segments, missing, segment => sizes.Of(state, segment), missing);
-                        SegmentContent[] contents = await reader.ReadAsync(next, folders, sizes, token);
-                        long now = await ttls.ObserveAsync(tree, contents.SelectMany(content => content.In(state)), token);
-                        names = new(
-                            contents.SelectMany(content => content.Live(state, now)).Where(message => last?.Precedes(message) != false)
-                        );
-                    }
-
-                    MessageName[] chunk = [.. Take(names, missing, message => message.Kilobytes * 1024L, MaxResponseBytes + 1 - bytes)];
-                    foreach (ListedMessage message in await ReadAsync(reader, tree, chunk, state, token))
-                    {
-                        bytes += message.Body.Length + message.Deliveries.Sum(delivery => delivery.Reason?.Length ?? 0);
-                        if (found.Count == limit || (bytes > MaxResponseBytes && found.Count > 0))
-                        {
-                            return new Page<ListedMessage>(found, found[^1].MessageId);
-                        }
-
-                        found.Add(message);
-                    }
+                    found = await WithBlockerAsync(reader, tree, found, token);
                 }
 
-                return new Page<ListedMessage>(found, null);
+                return new Page<ListedMessage>(found, next);
             },
             cancellationToken
         );
@@ -87,8 +64,9 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, SharedClo
                     return null;
                 }
 
-                List<ListedMessage> found = await ReadAsync(store.ReaderOf(client, tree), tree, [message], state: null, token);
-                return found.SingleOrDefault();
+                QueueReader reader = store.ReaderOf(client, tree);
+                List<ListedMessage> found = await ReadAsync(reader, tree, [message], state: null, token);
+                return (await WithBlockerAsync(reader, tree, found, token)).SingleOrDefault();
             },
             cancellationToken
         );
@@ -107,8 +85,93 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, SharedClo
         return taken;
     }
 
-    private static bool IsBefore(SegmentName segment, MessageName? last) =>
-        last is { } seen && (segment.Priority > seen.Priority || (segment.Priority == seen.Priority && segment.Index < seen.Segment.Index));
+    /// <summary>A name that no message of the segment comes after. It serves as the cursor of a page that ends with the segment.</summary>
+    private static MessageName EndOf(SegmentName segment) => new(segment.Priority, segment.End - 1, 0);
+
+    /// <summary>Sets <see cref="ListedMessage.BlockedBy"/> in messages of one group.</summary>
+    private static async Task<List<ListedMessage>> WithBlockerAsync(
+        QueueReader reader,
+        QueueTree tree,
+        List<ListedMessage> messages,
+        CancellationToken cancellationToken
+    )
+    {
+        if (messages is not [{ State: MessageState.Ready or MessageState.Delayed, GroupId: not null } first, ..])
+        {
+            return messages;
+        }
+
+        MessageName name = DeliveryId.MessageOf(tree.Incarnation, first.MessageId)!.Value;
+        if (await reader.ReadBlockersAsync([name], cancellationToken) is not [MessageName blocker])
+        {
+            return messages;
+        }
+
+        NodeData?[] marker = await reader.GetDataAsync([tree.Node(QueueFolder.Dead, blocker)], latest: false, cancellationToken);
+        string? deadLetter = marker[0] is null ? null : DeliveryId.MessageId(tree.Incarnation, blocker);
+        return messages.ConvertAll(message => message with { BlockedBy = deadLetter });
+    }
+
+    private async Task<(List<ListedMessage> Found, string? Next)> ReadPageAsync(
+        QueueReader reader,
+        QueueTree tree,
+        MessageState state,
+        string? group,
+        MessageName? last,
+        int limit,
+        CancellationToken cancellationToken
+    )
+    {
+        QueueFolder[] folders = SegmentContent.FoldersOf(state);
+        SegmentName[] all = await reader.ListAsync(QueueFolder.Messages, cancellationToken);
+        SegmentName[] later = [.. all.Where(segment => last?.Precedes(EndOf(segment)) != false)];
+        SegmentSizes sizes = await reader.ReadSizesAsync(later, cancellationToken, folders);
+        var segments = new Queue<SegmentName>(later.Where(segment => sizes.Of(state, segment) > 0));
+        var names = new Queue<MessageName>();
+        var found = new List<ListedMessage>();
+        List<SegmentName> listed = [];
+        long scanned = 0;
+        long bytes = 0;
+        while (names.Count > 0 || segments.Count > 0)
+        {
+            // Read one more than the limit to find out whether there is a next page.
+            int missing = limit + 1 - found.Count;
+            if (names.Count == 0)
+            {
+                if (group is not null && scanned >= MaxScannedNames)
+                {
+                    return (found, DeliveryId.MessageId(tree.Incarnation, EndOf(listed[^1])));
+                }
+
+                // The sizes do not show where a group's messages are, so each step lists as much as all steps before it.
+                listed = group is null
+                    ? Take(segments, missing, segment => sizes.Of(state, segment), missing)
+                    : Take(segments, segments.Count, CountNames, Math.Min(Math.Max(scanned, SegmentName.Size), MaxScannedNames - scanned));
+                scanned += listed.Sum(CountNames);
+                SegmentContent[] contents = await reader.ReadAsync(listed, folders, sizes.Of, cancellationToken);
+                long now = await ttls.ObserveAsync(tree, contents.SelectMany(content => content.In(state)), cancellationToken);
+                names = new(contents.SelectMany(content => content.Live(state, now)).Where(IsWanted));
+            }
+
+            MessageName[] chunk = [.. Take(names, missing, message => message.Kilobytes * 1024L, MaxResponseBytes + 1 - bytes)];
+            foreach (ListedMessage message in await ReadAsync(reader, tree, chunk, state, cancellationToken))
+            {
+                bytes += message.Body.Length + message.Deliveries.Sum(delivery => delivery.Reason?.Length ?? 0);
+                if (found.Count == limit || (bytes > MaxResponseBytes && found.Count > 0))
+                {
+                    return (found, found[^1].MessageId);
+                }
+
+                found.Add(message);
+            }
+        }
+
+        return (found, null);
+
+        long CountNames(SegmentName segment) => folders.Sum(folder => sizes.Of(folder, segment));
+
+        bool IsWanted(MessageName message) => last?.Precedes(message) != false && (group is null || message.Group == group);
+    }
 
     /// <summary>Reads messages. Omits deleted messages, and expired messages unless a consumer still has them leased.</summary>
     private async Task<List<ListedMessage>> ReadAsync(
@@ -177,6 +240,8 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, SharedClo
                 : null,
             Owner = current?.Owner,
             HeldFor = current is null ? null : TimeSpan.FromMilliseconds(Math.Max(0, sharedClock.WallMs - current.AtMs)),
+            Remaining = record is { State: DeliveryState.Leased } ? expiryTracker.TrackForDisplay(tree.Delivery(name), delivery!) : null,
+            IsRevoked = record is { IsRevoked: true },
             Deliveries = record?.Deliveries ?? [],
         };
     }

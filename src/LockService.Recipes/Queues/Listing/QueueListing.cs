@@ -18,6 +18,7 @@ namespace LockService.Recipes.Queues.Listing;
 internal sealed class QueueListing(
     TtlTimers ttls,
     QueueStore store,
+    BlockedGroupSearch blockedGroups,
     BatchedReads reads,
     DirectoryIndexes indexes,
     UnreadableDataLogger unreadable,
@@ -104,6 +105,7 @@ internal sealed class QueueListing(
         }
 
         survey.PlanSizes(plan, guessesHeads: true);
+        survey.PlanGroups(plan);
         await plan.RunAsync(cancellationToken);
         survey.PlanHeads(plan);
         await plan.RunAsync(cancellationToken);
@@ -212,7 +214,7 @@ internal sealed class QueueListing(
         BlockedGroup[] blocked = [];
         if (isAlone)
         {
-            blocked = await BlockedGroupSearch.FindAsync(reader, survey, now, cancellationToken);
+            blocked = await blockedGroups.FindAsync(reader, survey, now, cancellationToken);
         }
 
         OldestMessageSearch[] oldest = await searching;

@@ -34,6 +34,9 @@ internal sealed class QueueSurvey(QueueTree tree)
 
     internal SegmentSizes Sizes => new(_sizes);
 
+    /// <summary>The paths of the directories of blocked groups, after <see cref="PlanGroups"/>. Empty if no group was ever blocked.</summary>
+    internal IReadOnlyList<string> GroupShards { get; private set; } = [];
+
     /// <summary>The segments that have been listed.</summary>
     internal Dictionary<SegmentName, SegmentContent> Heads { get; } = [];
 
@@ -53,6 +56,9 @@ internal sealed class QueueSurvey(QueueTree tree)
             _hasDeliveries = deliveries.Stat.ChildCount > 0;
         });
     }
+
+    internal void PlanGroups(ReadPlan plan) =>
+        plan.GetChildren(tree.Groups, shards => GroupShards = [.. shards.Select(shard => $"{tree.Groups}/{shard}")]);
 
     /// <param name="plan">The plan of this step.</param>
     /// <param name="guessesHeads">

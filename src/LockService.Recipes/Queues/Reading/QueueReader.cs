@@ -1,3 +1,4 @@
+using System.Text;
 using LockService.Recipes.Queues.Storage;
 using LockService.Store;
 using LockService.Store.Reads;
@@ -87,6 +88,13 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableDataLogger unrea
         return groups;
     }
 
+    /// <summary>Finds the messages that block the groups of the given messages, each of which must have a group.</summary>
+    internal async Task<MessageName[]> ReadBlockersAsync(IEnumerable<MessageName> names, CancellationToken cancellationToken)
+    {
+        NodeData?[] groups = await GetDataAsync([.. names.Select(tree.Group)], latest: false, cancellationToken);
+        return [.. MessageName.ParseAll(groups.OfType<NodeData>().Select(group => Encoding.ASCII.GetString(group.Data.Span)))];
+    }
+
     /// <summary>Lists the messages of a segment in every folder.</summary>
     internal async Task<SegmentContent> ReadAsync(SegmentName segment, CancellationToken cancellationToken)
     {
@@ -96,10 +104,11 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableDataLogger unrea
     }
 
     /// <summary>Lists the messages of several segments in the given folders. The other folders appear empty.</summary>
+    /// <remarks>A directory is not listed if <paramref name="expectedSize"/> is 0 for it.</remarks>
     internal async Task<SegmentContent[]> ReadAsync(
         IEnumerable<SegmentName> segments,
         QueueFolder[] folders,
-        SegmentSizes sizes,
+        Func<QueueFolder, SegmentName, int> expectedSize,
         CancellationToken cancellationToken
     )
     {
@@ -107,7 +116,7 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableDataLogger unrea
         SegmentContent[] contents =
         [
             .. segments.Select(segment =>
-                SegmentContent.Plan(plan, tree, segment, folders.Select(folder => (folder, sizes.Of(folder, segment))))
+                SegmentContent.Plan(plan, tree, segment, folders.Select(folder => (folder, expectedSize(folder, segment))))
             ),
         ];
         await plan.RunAsync(cancellationToken);

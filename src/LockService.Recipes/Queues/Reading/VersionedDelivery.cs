@@ -13,6 +13,9 @@ internal sealed record VersionedDelivery(MessageName Name, int Version, Delivery
     /// <summary>The zxid of the record's last change; 0 unless the record was read.</summary>
     internal long Zxid { get; private init; }
 
+    /// <summary>The znode's mtime, in Unix milliseconds; 0 unless the record was read.</summary>
+    internal long WrittenAtMs { get; private init; }
+
     /// <summary>The message's version for conditional changes. It changes with the state and with each delivery.</summary>
     /// <remarks>
     /// An extension writes the znode too, and a hung consumer keeps extending. So a leased message's version is a digest of its lease's
@@ -23,7 +26,7 @@ internal sealed record VersionedDelivery(MessageName Name, int Version, Delivery
         {
             null => "0",
             { Record.State: DeliveryState.Leased } => Convert.ToHexStringLower(
-                SHA256.HashData(Encoding.UTF8.GetBytes(delivery.Record.Secret)),
+                SHA256.HashData(Encoding.UTF8.GetBytes(delivery.Record.GrantedSecret)),
                 0,
                 8
             ),
@@ -40,6 +43,6 @@ internal sealed record VersionedDelivery(MessageName Name, int Version, Delivery
         }
 
         DeliveryRecord record = DeliveryRecord.Parse(node.Data) ?? throw UnreadableDataException.UnreadableRecord("a message");
-        return new(name, node.Stat.Version, record) { Zxid = node.Stat.ModifiedZxid };
+        return new(name, node.Stat.Version, record) { Zxid = node.Stat.ModifiedZxid, WrittenAtMs = node.Stat.ModifiedAt };
     }
 }

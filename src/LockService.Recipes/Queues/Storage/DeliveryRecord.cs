@@ -25,6 +25,9 @@ internal sealed record DeliveryRecord : StoredRecord
     /// <summary>The longest reason, in UTF-16 code units. It fits into <see cref="MaxTextBytes"/> even if every unit is escaped.</summary>
     private const int MaxReasonLength = 1_000;
 
+    /// <summary>Appended to the secret of a revoked lease. The result is too long to be part of any lease id.</summary>
+    private const string RevokedSuffix = "-revoked";
+
     /// <summary>The message's state.</summary>
     public DeliveryState State { get; init; }
 
@@ -93,6 +96,12 @@ internal sealed record DeliveryRecord : StoredRecord
             _ => QueueFolder.Dead,
         };
 
+    /// <summary>Whether the message is leased, but an operator has revoked the lease.</summary>
+    internal bool IsRevoked => Secret.EndsWith(RevokedSuffix, StringComparison.Ordinal);
+
+    /// <summary>The secret with which the current lease was granted, even if it has been revoked.</summary>
+    internal string GrantedSecret => IsRevoked ? Secret[..^RevokedSuffix.Length] : Secret;
+
     /// <summary>The state of a message with this delivery record. A message without a record is ready.</summary>
     internal static MessageState StateOf(DeliveryRecord? delivery) =>
         delivery?.State switch
@@ -134,6 +143,12 @@ internal sealed record DeliveryRecord : StoredRecord
     /// <param name="now">The current time on the shared clock, in milliseconds.</param>
     internal DeliveryRecord Ended(QueueSettings settings, DeliveryEnd how, string? reason, TimeSpan? delay, long now)
     {
+        if (how == DeliveryEnd.Released && IsOverdue(settings, now))
+        {
+            // A handler cannot tell this cancellation from a shutdown. If its release did not count, it could hang again for ever.
+            how = DeliveryEnd.Failed;
+        }
+
         bool isReleased = how == DeliveryEnd.Released;
         bool isLast = settings.MaxDeliveries > 0 && DeliveryCount >= settings.MaxDeliveries;
         bool isDead = how == DeliveryEnd.Rejected || (isLast && !isReleased);
@@ -150,7 +165,7 @@ internal sealed record DeliveryRecord : StoredRecord
             IsRetry = !isDead && (IsRetry || !isReleased || delay > TimeSpan.Zero),
             // Record the outcome in the last entry of the history, if there is one.
             Deliveries = Deliveries is [.. PastDelivery[] past, PastDelivery last]
-                ? Keep([.. past, last with { Ended = how, Reason = Shorten(reason) }])
+                ? Keep([.. past, last with { Ended = how, Reason = Shorten(Explain(settings, how, reason, now)) }])
                 : null,
         };
         if (delay is null && !isReleased)
@@ -162,11 +177,23 @@ internal sealed record DeliveryRecord : StoredRecord
     }
 
     /// <summary>
-    /// Returns the record after an operator has ended its lease. The delivery counts, because the consumer may have had effects. But the
-    /// operator asked for another delivery, so there is no backoff, and the message does not become a dead letter.
+    /// Returns the record with a secret that no consumer has. The message stays leased until its lease expires, because the consumer may
+    /// work until then, and the next message of its group must not overlap it.
     /// </summary>
-    internal DeliveryRecord Revoked(QueueSettings settings) =>
-        Ended(settings with { MaxDeliveries = 0 }, DeliveryEnd.Failed, "Revoked by an operator.", TimeSpan.Zero, now: 0);
+    internal DeliveryRecord Revoked() => this with { Secret = GrantedSecret + RevokedSuffix };
+
+    /// <summary>Whether the queue limits the time of a delivery, but the current delivery has no start to count from.</summary>
+    internal bool LacksStartOfHold(QueueSettings settings) => settings.MaxHold > TimeSpan.Zero && Deliveries is [.., { HeldSince: 0 }];
+
+    /// <summary>Returns the record with <paramref name="now"/>, on the shared clock, as the start of its hold, if it lacks one.</summary>
+    internal DeliveryRecord WithStartOfHold(QueueSettings settings, long now) =>
+        LacksStartOfHold(settings) ? this with { Deliveries = [.. Deliveries![..^1], Deliveries[^1] with { HeldSince = now }] } : this;
+
+    /// <summary>Whether the current delivery has reached <see cref="QueueSettings.MaxHold"/> at a time on the shared clock.</summary>
+    internal bool IsOverdue(QueueSettings settings, long now) =>
+        settings.MaxHold > TimeSpan.Zero
+        && Deliveries is [.., { HeldSince: > 0 } current]
+        && now - current.HeldSince >= settings.MaxHold.TotalMilliseconds;
 
     /// <summary>Returns the record made ready, or delayed if the delay is positive. A dead letter's delivery count is reset.</summary>
     internal DeliveryRecord Restarted(TimeSpan delay, long now, long wallMs) =>
@@ -201,6 +228,23 @@ internal sealed record DeliveryRecord : StoredRecord
                 LeaseMs = (long)delay.TotalMilliseconds,
                 DueAt = now + (long)delay.TotalMilliseconds,
             };
+
+    /// <summary>Adds the service's reason for the failure of the current delivery, if there is one, to the consumer's.</summary>
+    private string? Explain(QueueSettings settings, DeliveryEnd how, string? reason, long now)
+    {
+        if (IsRevoked)
+        {
+            return "Revoked by an operator.";
+        }
+
+        if (how is not (DeliveryEnd.Expired or DeliveryEnd.Failed) || !IsOverdue(settings, now))
+        {
+            return reason;
+        }
+
+        string overdue = $"Ran out of time: not acknowledged within the queue's maxHoldMs of {(long)settings.MaxHold.TotalMilliseconds}.";
+        return reason is null ? overdue : $"{overdue} {reason}";
+    }
 
     /// <summary>Removes the middle of a long reason, because a stack trace names its error first in Java but last in Python.</summary>
     private static string? Shorten(string? reason)

@@ -43,8 +43,8 @@ internal readonly record struct MessageName(int Priority, long Number, long Expi
     internal SegmentName Segment => new(Priority, Number / SegmentName.Size);
 
     /// <summary>
-    /// The 64-bit digest of a group id. A collision is harmless: the two groups are treated as one, so their messages are delivered one at
-    /// a time.
+    /// The 64-bit digest of a group id. After a collision, which takes billions of groups, the two groups would be treated as one: they
+    /// would be delivered one message at a time, and listed and purged together.
     /// </summary>
     internal static string GroupOf(string groupId) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(groupId)))[..GroupLength];

@@ -42,9 +42,10 @@ internal readonly record struct QueueTree(string Root, string Name, string Incar
     internal string Groups => $"{Backlog}/groups";
 
     /// <summary>
-    /// The znode whose version counts the queue's pauses and resumes; deleting the queue also increments it. A write that leases messages
-    /// checks this version, and so fails if the queue was paused in the meantime. Checking the tail's version instead would make dequeues
-    /// conflict with every enqueue. The <c>deliveries</c> directory doubles as this znode.
+    /// The znode whose version rises by one with each pause and resume and with the queue's deletion, and by two with each change of
+    /// <see cref="QueueSettings.MaxHold"/>. A write that grants or extends leases checks this version, and so fails if it rests on an
+    /// outdated tail. Checking the tail's version instead would conflict with every enqueue. The <c>deliveries</c> directory doubles as
+    /// this znode.
     /// </summary>
     internal string PauseVersion => Folder(QueueFolder.Deliveries);
 
@@ -136,16 +137,12 @@ internal readonly record struct QueueTree(string Root, string Name, string Incar
 
     /// <summary>
     /// Starts a write that fails if the queue has been deleted. If the <see cref="TailRecord.PauseVersion"/> that the caller has read is
-    /// given, the write also fails if the queue has been paused or resumed since that read.
+    /// given, the write also fails if that version has changed since.
     /// </summary>
-    internal AtomicWrite NewWrite(Action<CommitResult>? onLateCommit = null, int? pauseVersion = null)
-    {
-        var write = new AtomicWrite(Backlog) { OnLateCommit = onLateCommit };
-        if (pauseVersion is { } version)
-        {
-            return write.Check(PauseVersion, version);
-        }
+    internal AtomicWrite NewWrite(Action<CommitResult>? onLateCommit = null, int? pauseVersion = null) =>
+        AddCheck(new AtomicWrite(Backlog) { OnLateCommit = onLateCommit }, pauseVersion);
 
-        return write.Check(Tail, -1);
-    }
+    /// <summary>Adds the check of <see cref="NewWrite"/> to another write.</summary>
+    internal AtomicWrite AddCheck(AtomicWrite write, int? pauseVersion) =>
+        pauseVersion is { } version ? write.Check(PauseVersion, version) : write.Check(Tail, -1);
 }

@@ -19,7 +19,7 @@ internal sealed record TailRecord : StoredRecord
     [JsonRequired]
     public QueueSettings Settings { get; init; } = QueueSettings.OfNewQueue;
 
-    /// <summary>How often the queue was paused or resumed: see <see cref="QueueTree.PauseVersion"/>.</summary>
+    /// <summary>The version of <see cref="QueueTree.PauseVersion"/>. It is odd while the queue is paused.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int PauseVersion { get; init; }
 

@@ -1,4 +1,5 @@
 using LockService.Recipes.Leases.Tracking;
+using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
 
 namespace LockService.Recipes.Queues.Transitions;
@@ -9,12 +10,26 @@ internal sealed class DeliveryExpiryTracker(LeaseExpiryTable expiryTable)
     /// <summary>Makes the version check and the removal in <see cref="Forget"/> atomic with respect to <see cref="Track"/>.</summary>
     private readonly Lock _gate = new();
 
-    internal void Track(string path, int version, DeliveryRecord record)
+    internal void Track(string path, int version, DeliveryRecord record, long writtenAtMs = 0)
     {
         lock (_gate)
         {
-            expiryTable.TrackVersion(path, version, TimeSpan.FromMilliseconds(record.LeaseMs), ExpiryCategory.Message, record);
+            expiryTable.TrackVersion(
+                path,
+                version,
+                TimeSpan.FromMilliseconds(record.LeaseMs),
+                ExpiryCategory.Message,
+                record,
+                writtenAtMs: writtenAtMs
+            );
         }
+    }
+
+    /// <summary>Tracks a lease that was just read, and returns its <see cref="LeaseExpiryTable.RemainingForDisplay"/>.</summary>
+    internal TimeSpan TrackForDisplay(string path, VersionedDelivery leased)
+    {
+        Track(path, leased.Version, leased.Record, leased.WrittenAtMs);
+        return expiryTable.RemainingForDisplay(path) ?? TimeSpan.Zero;
     }
 
     /// <summary>

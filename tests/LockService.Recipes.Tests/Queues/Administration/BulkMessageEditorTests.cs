@@ -54,11 +54,11 @@ public sealed class BulkMessageEditorTests
             QueueRecipe fast = cluster.Start().Queues;
             await PutAsync(slow.Queues, Message(0) with { Priority = 9 }, Message(1));
 
-            // Priority 0 is read after priority 9.
+            // Priority 9 is read after priority 0.
             network.Latency = s_latency;
             Task<long?> purge = slow.Queues.Messages.PurgeAsync("q", null, null, default);
             await cluster.PassAsync(3 * 2 * s_latency);
-            await PutAsync(fast, Message(2));
+            await PutAsync(fast, Message(2) with { Priority = 9 });
 
             Assert.Equal(2, await purge);
             Assert.Equal([2], await NumbersAsync(fast));
@@ -195,20 +195,20 @@ public sealed class BulkMessageEditorTests
             VirtualNetwork network = cluster.NewNetwork();
             await using CoordinationInstance slow = cluster.StartWithoutSweeps(network: network);
             QueueRecipe fast = cluster.Start().Queues;
-            IReadOnlyList<string> ids = await PutAsync(fast, Message(0) with { Delay = s_hour }, Message(1) with { Delay = s_hour });
-            await PutAsync(slow.Queues, Message(2));
+            await PutAsync(slow.Queues, Message(0));
+            IReadOnlyList<string> ids = await PutAsync(fast, Message(1) with { Delay = s_hour }, Message(2) with { Delay = s_hour });
             QueueTree tree = await TreeAsync(cluster);
 
-            // A conflict on message 0 splits the write, and an ACL rejects the deletion of message 1.
+            // A conflict on message 2 splits the write, and an ACL rejects the deletion of message 1.
             network.Latency = s_latency;
             Task<long?> purge = slow.Queues.Messages.PurgeAsync("q", null, null, default);
             await cluster.PassAsync(s_untilFirstWrite);
-            Assert.Equal(MessageChangeResult.Done, await fast.Messages.RemoveAsync("q", ids[0], isForced: false, null, default));
+            Assert.Equal(MessageChangeResult.Done, await fast.Messages.RemoveAsync("q", ids[1], isForced: false, null, default));
             await cluster.Observer.AllowOnlyAsync(tree.Segment(QueueFolder.Delayed, new SegmentName(0, 0)), Permissions.Read);
 
-            // Message 2 takes one more attempt, because the instance does not know that the directory of deliveries exists.
+            // Message 0 takes one more attempt, because the instance does not know that the directory of deliveries exists.
             var nodes = new QueueNodes(cluster.Observer, "q");
-            await Eventually.TrueAsync("message 2 is deleted", async () => await nodes.CountAsync(QueueFolder.Messages) == 1);
+            await Eventually.TrueAsync("message 0 is deleted", async () => await nodes.CountAsync(QueueFolder.Messages) == 1);
             network.Cut();
             network.Refuse(8 * s_second);
 

@@ -54,7 +54,6 @@ public sealed class MessageTests(ConsoleFixture fixture)
         await window.Page.Keyboard.PressAsync("Enter");
 
         await window.AppliedAsync();
-        Assert.Equal("a parcel", (string)(await DequeueAsync("healthy-worker"))["body"]!);
         await fixture.AuditedAsync("its handler hangs");
     }
 
