@@ -6,8 +6,11 @@ namespace LockService.Recipes.Queues.Indexing;
 /// <summary>One segment of a <see cref="QueueIndex"/>: the names of its messages, once they have been listed. Not thread-safe.</summary>
 internal sealed class IndexedSegment
 {
+    /// <summary>A message is in at most three of the <see cref="Folders"/>.</summary>
+    private const int MaxNames = 3 * SegmentName.Size;
+
     /// <summary>The folders that show which messages are ready.</summary>
-    private static readonly QueueFolder[] s_folders =
+    internal static readonly QueueFolder[] Folders =
     [
         QueueFolder.Messages,
         QueueFolder.Deliveries,
@@ -22,6 +25,12 @@ internal sealed class IndexedSegment
     /// <summary>The number of messages; 0 until the segment is listed.</summary>
     internal int Count => IsListed ? _names[QueueFolder.Messages].Count : 0;
 
+    /// <summary>About the most names that a listing of the <see cref="Folders"/> would return. Only used until the segment is listed.</summary>
+    internal int ExpectedNames { get; set; }
+
+    /// <summary>Whether the segment is listed and has first deliveries, which may be blocked.</summary>
+    internal bool HasFirstDeliveries => IsListed && Count + On(QueueFolder.Returned).Count > On(QueueFolder.Deliveries).Count;
+
     /// <summary>Whether the segment is known to have no first delivery that can be leased, so that a search skips it.</summary>
     internal bool IsSkipped { get; set; }
 
@@ -32,7 +41,7 @@ internal sealed class IndexedSegment
 
     internal void SetContent(SegmentContent content)
     {
-        foreach (QueueFolder folder in s_folders)
+        foreach (QueueFolder folder in Folders)
         {
             _names[folder] = [.. content.On(folder)];
         }
@@ -57,6 +66,7 @@ internal sealed class IndexedSegment
         if (exists)
         {
             _names.GetValueOrDefault(folder)?.Add(name);
+            ExpectedNames = Math.Min(ExpectedNames + 1, MaxNames);
         }
         else if (!isMarker)
         {

@@ -22,6 +22,10 @@ namespace LockService.Recipes.Queues.Indexing;
 /// </remarks>
 internal sealed class QueueIndex(QueueReader reader, QueueTree tree, TtlTimers ttls) : IRetryReader
 {
+    /// <summary>The limits on one step of a search. The segments' directories fit into one request, unless its reply would be too large.</summary>
+    private const int MaxListedSegments = 250;
+    private const int MaxListedNames = 16 * SegmentName.Size;
+
     private readonly SortedDictionary<SegmentName, IndexedSegment> _segments = new(SegmentName.DeliveryOrder);
 
     /// <summary>The digests of the blocked groups, each with the segments that may be skipped only while the group is blocked.</summary>
@@ -32,6 +36,9 @@ internal sealed class QueueIndex(QueueReader reader, QueueTree tree, TtlTimers t
 
     /// <summary>The number of groups and messages in the index.</summary>
     internal int Count => _blockedGroups.Count + _segments.Values.Sum(segment => segment.Count);
+
+    /// <summary>The number of segments that a search without the index would have to list again.</summary>
+    internal int SearchedSegments => _segments.Values.Count(segment => segment.HasFirstDeliveries);
 
     /// <summary>Reads which groups are blocked, and which segments exist. The queue must already be watched.</summary>
     /// <param name="hasTtl">See <see cref="TailRecord.HasTtl"/>.</param>
@@ -72,7 +79,7 @@ internal sealed class QueueIndex(QueueReader reader, QueueTree tree, TtlTimers t
     /// <param name="next">The tail's next message number of each priority. Later messages are left out.</param>
     /// <param name="cancellationToken">Cancels the operation.</param>
     /// <returns>
-    /// Null if a segment had to be listed first. The caller then searches again, so that a long backlog need not be read within one deadline.
+    /// Null if segments had to be listed first. The caller then searches again, so that a long backlog need not be read within one deadline.
     /// </returns>
     internal async Task<List<ReadyMessage>?> SearchAsync(int max, IReadOnlyList<long> next, CancellationToken cancellationToken)
     {
@@ -88,7 +95,7 @@ internal sealed class QueueIndex(QueueReader reader, QueueTree tree, TtlTimers t
 
             if (!segment.IsListed)
             {
-                segment.SetContent(await reader.ReadAsync(name, cancellationToken));
+                await ListAsync(SelectUnlisted(name), cancellationToken);
                 return null;
             }
 
@@ -161,8 +168,58 @@ internal sealed class QueueIndex(QueueReader reader, QueueTree tree, TtlTimers t
         {
             // A delivered message may block its group until its TTL expires, and its timer may have been lost with another instance.
             bool needsTtlTimer = hasTtl && sizes.Of(QueueFolder.Deliveries, name) > sizes.Of(QueueFolder.Delayed, name);
-            GetOrAdd(name).IsSkipped = sizes.ReadyExceptRetries(name) == 0 && !needsTtlTimer;
+            IndexedSegment segment = GetOrAdd(name);
+            segment.IsSkipped = sizes.ReadyExceptRetries(name) == 0 && !needsTtlTimer;
+            segment.ExpectedNames = sizes.Of(QueueFolder.Messages, name) + (2 * sizes.Of(QueueFolder.Deliveries, name));
         }
+    }
+
+    /// <summary>
+    /// Selects a segment and the next ones that a search may need. They have about as many names as the index has already, so a search
+    /// that ends soon reads little too much, and a long one takes few round trips.
+    /// </summary>
+    private List<SegmentName> SelectUnlisted(SegmentName first)
+    {
+        int budget = Math.Clamp(_segments.Values.Sum(segment => segment.Count), SegmentName.Size, MaxListedNames);
+        List<SegmentName> selected = [];
+        foreach ((SegmentName name, IndexedSegment segment) in _segments.SkipWhile(entry => entry.Key != first))
+        {
+            if (segment.IsListed || segment.IsSkipped)
+            {
+                continue;
+            }
+
+            budget -= segment.ExpectedNames;
+            if (selected.Count == MaxListedSegments || (selected.Count > 0 && budget < 0))
+            {
+                break;
+            }
+
+            selected.Add(name);
+        }
+
+        return selected;
+    }
+
+    /// <summary>Lists segments, and reads ahead the delivery records that would otherwise cost a round trip for each segment.</summary>
+    private async Task ListAsync(List<SegmentName> names, CancellationToken cancellationToken)
+    {
+        // Every directory must be listed, because an empty one may have been filled since it was counted.
+        SegmentContent[] contents = await reader.ReadAsync(
+            names,
+            IndexedSegment.Folders,
+            (_, name) => 1 + (_segments[name].ExpectedNames / IndexedSegment.Folders.Length),
+            cancellationToken
+        );
+        foreach ((SegmentName name, SegmentContent content) in names.Zip(contents))
+        {
+            _segments[name].SetContent(content);
+        }
+
+        await ReadDeliveriesAsync(
+            [.. contents.SelectMany(content => content.On(QueueFolder.Returned)).Take(SegmentName.Size)],
+            cancellationToken
+        );
     }
 
     private async ValueTask<ReadyMessage[]> LoadCandidatesAsync(IndexedSegment segment, CancellationToken cancellationToken)

@@ -17,7 +17,8 @@ namespace LockService.Recipes.Queues.Indexing;
 /// <para>
 /// The watch costs about ten events per message, and only saves reads after a reset of the dequeue loop's window. So the index is
 /// <em>suspended</em>, that is, closed until the next reset, once the events since the last reset outnumber its entries. A queue that one
-/// instance serves alone rarely resets its window, and therefore runs mostly without an index.
+/// instance serves alone rarely resets its window, and therefore runs mostly without an index. The exception is a blocked
+/// backlog in many segments. Without the index, all deliveries would stall while the window reads these segments one by one.
 /// </para>
 /// <para>Threading: only the dequeue loop calls this class. A background loop applies the events while the index is not in use.</para>
 /// </remarks>
@@ -25,6 +26,9 @@ internal sealed class QueueIndexWatcher(TtlTimers ttls, QueueStore store, Backgr
 {
     /// <summary>The number of events that cost about as much as opening an empty index.</summary>
     private const int OpeningCost = 1_000;
+
+    /// <summary>The most segments that the window may have to read again after a suspension, at three or four round trips each.</summary>
+    private const int MaxRereadSegments = 4;
 
     /// <summary>How often events are applied without a dequeue. The watch's buffer has no limit, so only this keeps it small.</summary>
     private static readonly TimeSpan s_applyInterval = TimeSpan.FromMilliseconds(500);
@@ -126,7 +130,7 @@ internal sealed class QueueIndexWatcher(TtlTimers ttls, QueueStore store, Backgr
 
                 if (!_isInUse)
                 {
-                    _isSuspended = _eventsSinceReset > OpeningCost + _open.Index.Count;
+                    _isSuspended = _eventsSinceReset > OpeningCost + _open.Index.Count && _open.Index.SearchedSegments <= MaxRereadSegments;
                     if (_isSuspended || _open.ValidUntil.HasPassed(clock))
                     {
                         Close();

@@ -7,6 +7,7 @@ using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Background;
 using LockService.Store.Documents;
+using LockService.Store.Reads;
 using LockService.ZooKeeper;
 using Xunit;
 using static LockService.Recipes.Tests.Queues.QueueSteps;
@@ -266,6 +267,53 @@ public sealed class QueueIndexTests
             Assert.Empty(await indexed.AckAsync("q", [first.LeaseId], default));
 
             Assert.Equal([3], await NumbersAsync(indexed));
+        });
+
+    [Theory]
+    [InlineData(40, false)]
+    [InlineData(40, true)]
+    [InlineData(300, false)]
+    public Task Blocked_messages_in_many_segments_delay_no_delivery_by_a_round_trip_for_each_segment(int segments, bool wereDelayed) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance producer = StartWithClock(cluster);
+            await EnqueueAsync(producer.Queues, [Message(0, "blocked")]);
+            await LeaseAsync(producer.Queues);
+            for (int i = 0; i < segments; i++)
+            {
+                await SkipToNextSegmentAsync(cluster);
+                await EnqueueAsync(producer.Queues, [Message(0, "blocked") with { Delay = TimeSpan.FromSeconds(wereDelayed ? 1 : 0) }]);
+            }
+
+            await EnqueueAsync(producer.Queues, Enumerable.Range(1, 400).Select(number => Message(number, $"healthy {number}")));
+            await cluster.PassAsync(TimeSpan.FromSeconds(3));
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance consumer = cluster.StartWithoutSweeps(network: network);
+            await consumer.Layout;
+
+            // Enough deliveries that their watch events outnumber the index's entries.
+            List<int> roundTrips = [];
+            for (int i = 0; i < 400; i++)
+            {
+                roundTrips.Add(await cluster.CountRoundTripsAsync(network, () => ConsumeAsync(consumer.Queues, deliveries: 1)));
+            }
+
+            Assert.True(roundTrips.Max() <= 30, $"The first delivery took {roundTrips[0]} round trips, the slowest {roundTrips.Max()}.");
+        });
+
+    [Fact]
+    public Task Index_lists_a_long_blocked_backlog_in_replies_of_bounded_size() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance producer = cluster.StartWithoutSweeps();
+            await EnqueueAsync(producer.Queues, Enumerable.Repeat(Message(0, "blocked"), 12 * SegmentName.Size).Append(Message(1, null)));
+            await LeaseAsync(producer.Queues);
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance consumer = cluster.StartWithoutSweeps(network: network);
+
+            Assert.Equal([1], await NumbersAsync(consumer.Queues));
+
+            Assert.InRange(network.LargestReply, 100_000, consumer.Get<BatchedReads>().MaxReplyBytes);
         });
 
     /// <summary>Counts the bytes from ZooKeeper at two new instances after their first deliveries, and again after a reconnect.</summary>
