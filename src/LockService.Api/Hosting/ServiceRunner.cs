@@ -20,14 +20,16 @@ internal static partial class ServiceRunner
     /// began. <see cref="HostOptions.ShutdownTimeout"/> cannot enforce that limit, because it does not cover the disposal of services,
     /// where the telemetry exporters block on an unresponsive collector.
     /// </summary>
+    /// <returns>The exit code: 1 if the service failed after its start, otherwise 0.</returns>
     /// <exception cref="StartupException">The store cannot be opened, or was written by an incompatible version.</exception>
-    internal static async Task RunWithShutdownDeadlineAsync(this WebApplication app)
+    internal static async Task<int> RunWithShutdownDeadlineAsync(this WebApplication app)
     {
         ILogger log = app.Logger;
         CoordinationHost store = app.Services.GetRequiredService<CoordinationHost>();
         ConsoleLoggerProvider? console = app.Services.GetServices<ILoggerProvider>().OfType<ConsoleLoggerProvider>().FirstOrDefault();
         using var deadline = new CancellationTokenSource();
-        using CancellationTokenRegistration started = app.Lifetime.ApplicationStarted.Register(() => LogStarted(app));
+        CancellationToken started = app.Lifetime.ApplicationStarted;
+        using CancellationTokenRegistration logsStart = started.Register(() => LogStarted(app));
         using CancellationTokenRegistration stopping = app.Lifetime.ApplicationStopping.Register(() =>
             deadline.CancelAfter(GracefulShutdown.Deadline)
         );
@@ -42,11 +44,14 @@ internal static partial class ServiceRunner
             // Flushes the warning before the process exits.
             console?.Dispose();
         }
-
-        if (store.Failure is { } failure)
+        catch (Exception e) when (started.IsCancellationRequested)
         {
-            throw failure;
+            // Usually a bug in a background service. StartupException.From would report it as a configuration error.
+            Log.Failed(log, e);
+            return 1;
         }
+
+        return store.Failure is { } failure ? throw failure : 0;
     }
 
     private static void LogStarted(WebApplication app)
@@ -116,5 +121,8 @@ internal static partial class ServiceRunner
 
         [LoggerMessage(7, LogLevel.Warning, "The variable {Name}={Value} is only for LockService's own tests. {Effect}. Unset it")]
         internal static partial void TestVariable(ILogger log, string name, string value, string effect);
+
+        [LoggerMessage(8, LogLevel.Critical, "The service stopped because of an unexpected error. Please report it")]
+        internal static partial void Failed(ILogger log, Exception exception);
     }
 }
