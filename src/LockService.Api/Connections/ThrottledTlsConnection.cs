@@ -51,6 +51,8 @@ internal sealed class ThrottledTlsConnection : ConnectionContext
         }
     }
 
+    internal bool IsInHandshake => _reader.IsLimited;
+
     public override string ConnectionId { get; set; }
 
     public override IDictionary<object, object?> Items { get; set; }
@@ -69,7 +71,6 @@ internal sealed class ThrottledTlsConnection : ConnectionContext
 
     private sealed class Reader(PipeReader input, IPAddress source, HandshakeLimiter limiter, CancellationToken closed) : PipeReader
     {
-        private bool _isLimited = true;
         private bool _isLong;
         private long _consumed;
         private ReadOnlySequence<byte> _offered;
@@ -77,9 +78,11 @@ internal sealed class ThrottledTlsConnection : ConnectionContext
         /// <summary>The queue whose slot this handshake holds, or null.</summary>
         private HandshakeQueue? _slot;
 
+        internal bool IsLimited { get; private set; } = true;
+
         public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
         {
-            if (_isLimited)
+            if (IsLimited)
             {
                 return ReadLimitedAsync(cancellationToken);
             }
@@ -90,14 +93,14 @@ internal sealed class ThrottledTlsConnection : ConnectionContext
         public override bool TryRead(out ReadResult result)
         {
             result = default;
-            return !_isLimited && input.TryRead(out result);
+            return !IsLimited && input.TryRead(out result);
         }
 
         public override void AdvanceTo(SequencePosition consumed) => AdvanceTo(consumed, consumed);
 
         public override void AdvanceTo(SequencePosition consumed, SequencePosition examined)
         {
-            if (_isLimited)
+            if (IsLimited)
             {
                 _consumed += _offered.Slice(0, consumed).Length;
             }
@@ -111,7 +114,7 @@ internal sealed class ThrottledTlsConnection : ConnectionContext
 
         internal void End()
         {
-            _isLimited = false;
+            IsLimited = false;
             ReturnSlot();
         }
 

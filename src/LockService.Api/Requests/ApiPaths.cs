@@ -8,22 +8,11 @@ internal static class ApiPaths
     internal static bool Matches(PathString path) => path.StartsWithSegments("/v1", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>
-    /// Middleware that gives an absolute request target the same path as an ordinary one. Kestrel decodes %2F only in the absolute form,
-    /// so routing would take part of a name for a segment of the route. The Java client uses that form for a host's second address.
+    /// Whether the target has the absolute form, and a path that Kestrel's URL parser changes: it turns a backslash into a slash, and drops
+    /// a fragment and trailing white space. The Java client uses that form for a host's second address.
     /// </summary>
-    internal static Task KeepEncodedSlashesAsync(HttpContext context, RequestDelegate next)
-    {
-        string target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
-        if (!target.StartsWith('/') && context.Request.Path.HasValue && target.Contains("://", StringComparison.Ordinal))
-        {
-            string[] segments = AsWritten(context).ToString().Split('/');
-            context.Request.Path = new PathString(string.Join('/', segments.Select(Decode)));
-        }
-
-        return next(context);
-
-        static string Decode(string segment) => Uri.UnescapeDataString(segment).Replace("/", "%2F", StringComparison.Ordinal);
-    }
+    internal static bool IsAlteredAsUrl(HttpContext context) =>
+        !context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.StartsWith('/') && AsWritten(context).ContainsAny("\\#\t\r");
 
     /// <summary>Returns the part of <see cref="AsWritten"/> that follows the path base, which is the part that routing matches.</summary>
     internal static ReadOnlySpan<char> AsWrittenAfterBase(HttpContext context)

@@ -9,8 +9,7 @@ internal static class OpenFileLimit
 
     /// <summary>Raises the soft limit to the hard limit, as far as the system allows.</summary>
     /// <remarks>
-    /// Shells and containers start with a soft limit of 1,024. The runtime of the JIT compiler raises it, but a native executable's does
-    /// not (https://github.com/dotnet/runtime/issues/82719).
+    /// The runtime does so too, except with musl. But on macOS it stops at 10,240, which is too few for the default MaxConnections.
     /// </remarks>
     /// <returns>The limit that is now in effect, or <see cref="int.MaxValue"/> if there is none.</returns>
     internal static int Raise()

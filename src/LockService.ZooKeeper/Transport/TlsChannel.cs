@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Security.Cryptography;
 
 namespace LockService.ZooKeeper.Transport;
 
@@ -45,9 +46,12 @@ internal static class TlsChannel
                 throw;
             }
 
+            // With TLS 1.2, a server that requires a certificate sends only the alert "handshake failure".
+            bool mayNeedCertificate = options.ClientCertificateFile is null && e.GetBaseException() is CryptographicException;
+
             // Wrap every other error, including local ones such as a missing file. SessionLoop treats a TlsRefusedException as a
             // failed attempt and retries, whereas an unexpected exception type would crash its thread.
-            throw new TlsRefusedException(name, e);
+            throw new TlsRefusedException(name, e, mayNeedCertificate ? " (the server may require a client certificate)" : "");
         }
     }
 }

@@ -39,6 +39,6 @@ public sealed class OutgoingTlsPolicyTests
 
         Exception? failure = await Record.ExceptionAsync(() => stream.AuthenticateAsClientAsync(handler.SslOptions));
 
-        Assert.Contains(error ?? "accepted", failure?.Message ?? "accepted", StringComparison.Ordinal);
+        Assert.Contains(error ?? "accepted", failure?.GetBaseException().Message ?? "accepted", StringComparison.Ordinal);
     }
 }

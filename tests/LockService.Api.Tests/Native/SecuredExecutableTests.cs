@@ -38,7 +38,7 @@ public sealed class SecuredExecutableTests : IAsyncLifetime
             $"--LockService:TokenKeyFile={Write("issuer.json", _issuer.KeySet)}",
             $"--LockService:TokenIssuer={TokenIssuer.Name}",
             $"--LockService:TokenAudience={TokenIssuer.Audience}",
-            $"--LockService:SettingsFile={Write("settings.json", """{"Logging:LogLevel:LockService.Api.Connections":"Debug"}""")}",
+            $"--LockService:SettingsFile={Write("settings.json", """{"Logging:LogLevel:Microsoft.AspNetCore.Server.Kestrel.Https":"Debug"}""")}",
             $"--LockService:AuditFile={PathOf("audit")}",
             "--LockService:AuditAllRequests=true",
             $"--Kestrel:Certificates:Default:Path={PathOf("tls.crt")}",
@@ -84,18 +84,15 @@ public sealed class SecuredExecutableTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Malformed_handshake_is_recognized_and_logged_with_a_stack_trace_that_names_methods()
+    public async Task Failed_handshake_is_logged_at_the_debug_level_with_a_stack_trace_that_names_methods()
     {
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Loopback, _address.Port);
 
-        await client.GetStream().WriteAsync(new byte[] { 22, 3, 3, 0, 4, 1, 0, 0, 0 });
+        await client.GetStream().WriteAsync("GET / HTTP/1.1\r\n\r\n"u8.ToArray());
 
         await Eventually.TrueAsync("the exception is logged", () => _service.Log.Contains("Exception", StringComparison.Ordinal));
-        Assert.Matches(
-            @"sent a malformed TLS handshake.* at LockService\.Api\.Connections\.MalformedHandshakeMiddleware\.<?ServeAsync",
-            _service.Log
-        );
+        Assert.Matches(@"""Debug"".* at System\.Net\.Security\.SslStream\.", _service.Log);
     }
 
     [Fact]

@@ -155,13 +155,18 @@ public class NameInPathTests(ServiceFixture fixture)
         (await fixture.Caller.GetAsync($"/v1/config/{Escaped}")).ExpectProblem(404, "not-found");
     }
 
-    /// <summary>Kestrel decodes %2F in an absolute target before routing, which would turn the key "app/history" into the history of "app".</summary>
+    /// <summary>Kestrel parses an absolute target as a URL, which must not turn a key such as "app/history" into the history of "app".</summary>
     [Theory]
     [InlineData("POST http://localhost/v1/counters/50%25/increment", "\"name\":\"50%\"")]
     [InlineData("GET http://localhost/v1/config/app%2Fhistory", "app/history")]
     [InlineData("POST http://localhost/v1/counters/a%2Fb%2541/increment", "\"name\":\"a/b%41\"")]
     [InlineData("POST http://localhost/v1/counters/a%252Fb/increment", "HTTP/1.1 400 ")]
     [InlineData("POST http://localhost/v1/counters/a/../b/increment", "HTTP/1.1 400 ")]
+    [InlineData("GET http://localhost/v1/config/app\\history", "HTTP/1.1 400 ")]
+    [InlineData("GET http://localhost/v1/locks/a#b", "HTTP/1.1 400 ")]
+    [InlineData("GET http://localhost/v1/locks/a\t", "HTTP/1.1 400 ")]
+    [InlineData("GET http://localhost/v1/locks/a%5Cb%23", "a\\\\b#")]
+    [InlineData("GET /v1/locks/a\\b", "a\\\\b")]
     public async Task Absolute_request_target_never_addresses_another_resource(string request, string expected) =>
         Assert.Contains(
             expected,

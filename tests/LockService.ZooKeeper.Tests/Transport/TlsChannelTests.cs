@@ -125,7 +125,7 @@ public sealed class TlsChannelTests(SecureZooKeeperFixture zookeeper)
 
         string failure = await FailureAsync(SecureZooKeeperFixture.OptionsFor(front.Port, zookeeper.Authority.NewTlsOptions()));
 
-        Assert.Contains("client certificate", failure, StringComparison.Ordinal);
+        Assert.Matches("client certificate|certificate required", failure);
         Assert.Equal(0, front.Established);
     }
 

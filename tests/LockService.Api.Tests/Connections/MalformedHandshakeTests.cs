@@ -2,15 +2,13 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
-using LockService.Api.Connections;
 using LockService.Testing;
-using Microsoft.AspNetCore.Connections;
-using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace LockService.Api.Tests.Connections;
 
-public sealed class MalformedHandshakeMiddlewareTests : IDisposable
+/// <summary>A stranger cannot fill the log with stack traces (<c>HttpsSetup.LimitHandshakes</c>).</summary>
+public sealed class MalformedHandshakeTests : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("lockservice-https-");
 
@@ -51,23 +49,5 @@ public sealed class MalformedHandshakeMiddlewareTests : IDisposable
         }
 
         Assert.DoesNotContain("Exception", service.Log, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Bug_in_our_code_during_a_handshake_is_not_hidden()
-    {
-        var guard = new MalformedHandshakeMiddleware(NullLogger<MalformedHandshakeMiddleware>.Instance);
-        await using var connection = new DefaultConnectionContext();
-        await using var tls = new SslStream(new FaultyInput());
-
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() =>
-            guard.ServeAsync(connection, _ => tls.AuthenticateAsClientAsync("localhost"))
-        );
-    }
-
-    private sealed class FaultyInput : MemoryStream
-    {
-        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-            throw new ArgumentOutOfRangeException(nameof(buffer));
     }
 }
