@@ -14,8 +14,10 @@ internal sealed class CommitMetrics : IDisposable
     /// <summary>A concurrent queue, because pipelines may be added while metrics are being collected.</summary>
     private readonly ConcurrentQueue<PipelineMetrics> _pipelines = new();
 
-    public CommitMetrics()
+    public CommitMetrics(CoordinationOptions? options = null)
     {
+        // OpenTelemetry merges meters of the same name, and drops their metrics when one of them is disposed.
+        Meter = new Meter(options is { IgnoresRestore: true } ? "LockService.Restore" : MeterName);
         Meter.CreateObservableUpDownCounter(
             "lockservice.commit.waiting",
             () => Sum(pipeline => pipeline.Waiting),
@@ -52,7 +54,7 @@ internal sealed class CommitMetrics : IDisposable
         );
     }
 
-    internal Meter Meter { get; } = new(MeterName);
+    internal Meter Meter { get; }
 
     /// <summary>Creates the metrics of one pipeline. Thread-safe.</summary>
     internal PipelineMetrics For(string pipeline, WriteQueue waiting)

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using LockService.EmbeddedStore;
 using LockService.Recipes;
 using LockService.Recipes.Queues;
@@ -87,6 +88,37 @@ public sealed class RestoreTests : IDisposable
         link.Cut();
 
         Assert.NotEqual(0, await Eventually.CompletesAsync("the service exits", service.Exited));
+    }
+
+    [Fact]
+    [Trait("Category", "Integration")]
+    public async Task Instance_that_ends_the_leases_of_a_restore_exports_the_usual_metrics()
+    {
+        string original = Path.Combine(_directory, "original");
+        using EmbeddedServer old = Open(original);
+        await using ServiceProcess before = await ServiceProcess.StartPatientAsync($"127.0.0.1:{old.Port}");
+        string[] usual = await UseAndListMetricsAsync(before);
+        using EmbeddedServer restored = Open(BackUpAndRestore(original, keepsLeases: false));
+
+        await using ServiceProcess after = await ServiceProcess.StartPatientAsync($"127.0.0.1:{restored.Port}");
+
+        Assert.Contains("lockservice_commit_duration_seconds", usual);
+        await Eventually.TrueAsync("no metric is missing", async () => !usual.Except(await UseAndListMetricsAsync(after)).Any());
+
+        static async Task<string[]> UseAndListMetricsAsync(ServiceProcess service)
+        {
+            await service.ReadyAsync();
+            var caller = new Caller(service.Http);
+            (await caller.PostAsync($"/v1/locks/{Guid.NewGuid():n}/acquire")).Expect(200);
+
+            // The metrics of a disposed meter are exported once more, and a response is cached for a moment.
+            string first = (await caller.GetAsync("/metrics")).Expect(200).Body;
+            string metrics = first;
+            await Eventually.TrueAsync("the metrics are collected again", async () =>
+                (metrics = (await caller.GetAsync("/metrics")).Expect(200).Body) != first
+            );
+            return [.. Regex.Matches(metrics, @"# TYPE (lockservice_\w+)").Select(match => match.Groups[1].Value)];
+        }
     }
 
     private static EmbeddedServer Open(string directory) =>
