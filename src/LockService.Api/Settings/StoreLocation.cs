@@ -1,16 +1,19 @@
-using System.Text;
 using LockService.EmbeddedStore;
 
 namespace LockService.Api.Settings;
 
 /// <summary>
-/// The default directory of the embedded store, and the advice for a store that is in the wrong place. The default never depends on the
-/// working directory: a start from elsewhere would serve a new store, and grant held locks again.
+/// The default directory of the embedded store, and the advice for a store that is in the wrong place. The default depends only on the
+/// user's home. If it depended on the working directory or on <c>XDG_DATA_HOME</c>, which some terminals set, a start from elsewhere would
+/// serve a new store, and grant held locks again.
 /// </summary>
 internal static class StoreLocation
 {
     /// <summary>A directory of this name in the working directory is a store that the operator expects the service to use.</summary>
     private const string LocalName = "lockservice-data";
+
+    /// <summary>The data directory that the Dockerfile creates and sets.</summary>
+    private const string ImageDirectory = "/data";
 
     /// <summary>Null if the program is outside a checkout and its user has no home directory.</summary>
     internal static string? Default => InCheckout(AppContext.BaseDirectory) ?? OfUser();
@@ -32,25 +35,8 @@ internal static class StoreLocation
         return null;
     }
 
-    /// <returns>Why <see cref="Default"/> cannot be used; null if it can.</returns>
-    internal static string? FindDefaultError()
-    {
-        if (InCheckout(AppContext.BaseDirectory) is not null)
-        {
-            return null;
-        }
-
-        string local = Path.GetFullPath(LocalName);
-        string? directory = OfUser();
-        if (Directory.Exists(local))
-        {
-            string keep =
-                $"it is not set, and the store in {local} is not the default. To keep its data, set LockService__DataDirectory={local}";
-            return directory is null ? keep : $"{keep} or move it to the default. {DescribeMove(local, directory)}";
-        }
-
-        return directory is null ? "it must be set, because the default is below XDG_DATA_HOME or HOME, and neither names a home." : null;
-    }
+    /// <returns>Why the directory, or <see cref="Default"/> if it is null, cannot be used; null if it can.</returns>
+    internal static string? FindError(string? directory) => directory is null ? FindDefaultError() : FindVolumeError(directory);
 
     /// <summary>Says how to keep a store that was created under a value with <see cref="StrayCharacters"/>. Empty if there is none.</summary>
     internal static string DescribeRescue(string value)
@@ -68,52 +54,89 @@ internal static class StoreLocation
         return $" A store exists under the literal value. {advice}";
     }
 
-    /// <summary>The XDG Base Directory Specification, with the conventions of Windows and macOS as their fallbacks.</summary>
+    private static string? FindDefaultError()
+    {
+        if (InCheckout(AppContext.BaseDirectory) is not null)
+        {
+            return null;
+        }
+
+        string? usual = OfUser();
+        if (FindStoreElsewhere(usual) is not { } other)
+        {
+            return usual is null ? "it must be set, because the default is below the user's home directory, and there is none." : null;
+        }
+
+        string keep =
+            $"it is not set, and the store in {other} is not the default. To keep its data, set LockService__DataDirectory={other}";
+        return usual is null ? keep : $"{keep} or move it to the default. {DescribeMove(other, usual)}";
+    }
+
+    /// <returns>An error if a new store in the image's data directory would be lost with the container; otherwise null.</returns>
+    private static string? FindVolumeError(string directory)
+    {
+        // A volume can be an overlay too, if the container engine itself runs in a container.
+        bool lacksVolume =
+            Path.TrimEndingDirectorySeparator(directory) == ImageDirectory
+            && Directory.Exists(ImageDirectory)
+            && !EmbeddedServer.HasStore(ImageDirectory)
+            && !Directory.GetLogicalDrives().Contains(ImageDirectory)
+            && new DriveInfo(ImageDirectory).DriveFormat.Contains("overlay", StringComparison.Ordinal);
+        return lacksVolume
+            ? $"no volume is mounted at {ImageDirectory}, so the store would be lost with the container, and held locks granted again. "
+                + $"Mount one, as in `docker run -v lockservice:{ImageDirectory}`, or set LockService__Store=memory for a test."
+            : null;
+    }
+
     private static string? OfUser()
     {
-        string? data = AbsolutePathIn("XDG_DATA_HOME");
         if (OperatingSystem.IsWindows())
         {
-            data ??= AbsolutePathIn("LOCALAPPDATA");
-        }
-        // Container engines give a user without a home HOME=/.
-        else if (AbsolutePathIn("HOME") is { } home and not "/")
-        {
-            data ??= Path.Combine(home, OperatingSystem.IsMacOS() ? "Library/Application Support" : ".local/share");
+            return Below("LOCALAPPDATA", "lockservice");
         }
 
-        return data is null ? null : Path.Combine(data, "lockservice");
+        return Below("HOME", OperatingSystem.IsMacOS() ? "Library/Application Support/lockservice" : ".local/share/lockservice");
     }
 
-    private static string? AbsolutePathIn(string variable) =>
-        Environment.GetEnvironmentVariable(variable) is { } path && Path.IsPathFullyQualified(path) ? path : null;
-
-    /// <summary>The command moves the files and not their directory, because the target can be an empty mount point.</summary>
-    private static string DescribeMove(string from, string to)
+    /// <summary>Finds a store where the operator may expect the service to use it, although that is not the default.</summary>
+    private static string? FindStoreElsewhere(string? usual)
     {
-        if (EmbeddedServer.HasStore(to))
+        if (Directory.Exists(LocalName))
         {
-            return $"{to} has another store. Decide which one your clients use, and move the other one away.";
+            return Path.GetFullPath(LocalName);
         }
 
-        string command = OperatingSystem.IsWindows()
-            ? $"robocopy \"{from}\" \"{to}\" /MOVE"
-            : $"mkdir -p -m 700 {Quote(to)} && mv {Quote(from)}/* {Quote(to)} && rmdir {Quote(from)}";
-        return $"To move it, stop any instance that uses it, and run: {command}";
+        if (Below("XDG_DATA_HOME", "lockservice") is not { } named || !EmbeddedServer.HasStore(named))
+        {
+            return null;
+        }
+
+        return Directory.Exists(usual) && ResolveLinks(usual) == ResolveLinks(named) ? null : named;
     }
 
-    /// <summary>Quotes a path for a POSIX shell, in printable characters only.</summary>
-    private static string Quote(string path) => $"'{string.Concat(path.Select(Escape))}'";
+    /// <summary>Null unless the variable has an absolute path. Container engines give a user without a home <c>HOME=/</c>.</summary>
+    private static string? Below(string variable, string relativePath) =>
+        Environment.GetEnvironmentVariable(variable) is { } path and not "/" && Path.IsPathFullyQualified(path)
+            ? Path.GetFullPath(relativePath, path)
+            : null;
 
-    private static string Escape(char character)
+    /// <summary>Resolves the symbolic links in every segment of the full path of an existing directory.</summary>
+    private static string ResolveLinks(string path)
     {
-        if (!StrayCharacters.IsInvisible(character))
+        var directory = new DirectoryInfo(path);
+        if (directory.Parent is null)
         {
-            return character == '\'' ? @"'\''" : $"{character}";
+            return path;
         }
 
-        // A command substitution would drop a line feed.
-        string octal = string.Concat(Encoding.UTF8.GetBytes([character]).Select(part => $@"\{Convert.ToString(part, 8)}"));
-        return character == '\n' ? @"'$'\n''" : $"'\"$(printf '{octal}')\"'";
+        string parent = ResolveLinks(directory.Parent.FullName);
+        return directory.LinkTarget is { } target
+            ? ResolveLinks(Path.TrimEndingDirectorySeparator(Path.GetFullPath(target, parent)))
+            : Path.Join(parent, directory.Name);
     }
+
+    private static string DescribeMove(string from, string to) =>
+        EmbeddedServer.HasStore(to)
+            ? $"{to} has another store. Decide which one your clients use, and move the other one away."
+            : $"Stop any instance that uses the store, and move the files in '{StrayCharacters.Show(from)}' to '{to}'.";
 }

@@ -105,8 +105,8 @@ internal sealed partial class StoreOptions : IValidatableObject
             yield return Setting.Error(nameof(Store), conflict);
         }
 
-        bool usesDefault = this is { ZooKeeper: null, Store: null or StoreKind.Embedded, DataDirectory: null };
-        if (usesDefault && StoreLocation.FindDefaultError() is { } unusable)
+        bool usesDirectory = this is { ZooKeeper: null, Store: null or StoreKind.Embedded };
+        if (usesDirectory && StoreLocation.FindError(DataDirectory) is { } unusable)
         {
             yield return Setting.Error(nameof(DataDirectory), unusable);
         }

@@ -54,7 +54,7 @@ internal static class StrayCharacters
         );
 
     /// <summary>The two joiners are part of ordinary words in Persian and Indic scripts.</summary>
-    internal static bool IsInvisible(char character) =>
+    private static bool IsInvisible(char character) =>
         char.GetUnicodeCategory(character) is UnicodeCategory.Control or UnicodeCategory.Format && character is not ('\u200C' or '\u200D');
 
     /// <summary>One double quote counts too, because Windows turns the argument <c>"C:\data\"</c> into <c>C:\data"</c>.</summary>

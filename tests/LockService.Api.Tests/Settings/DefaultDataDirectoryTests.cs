@@ -1,5 +1,7 @@
 using System.Diagnostics;
+using LockService.EmbeddedStore;
 using LockService.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace LockService.Api.Tests.Settings;
@@ -20,18 +22,56 @@ public sealed class DefaultDataDirectoryTests : IDisposable
         }
     }
 
+    private string Default => $"{_root}/home/.local/share/lockservice";
+
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [Theory]
-    [InlineData("home/.local/share/lockservice", "")]
-    [InlineData("home/.local/share/lockservice", "XDG_DATA_HOME=relative")]
-    [InlineData("xdg/lockservice", "XDG_DATA_HOME=$0/xdg")]
-    public async Task Store_is_in_the_data_directory_of_the_user(string expected, string variables) =>
-        Assert.Contains($"embedded store at {_root}/{expected}.", await CheckAsync($"HOME=$0/home {variables}"), StringComparison.Ordinal);
+    [InlineData("")]
+    [InlineData("XDG_DATA_HOME=relative")]
+    [InlineData("XDG_DATA_HOME=$0/xdg")]
+    public async Task Store_is_below_the_home_of_the_user(string variables) =>
+        Assert.Contains($"embedded store at {Default}.", await CheckAsync($"HOME=$0/home {variables}"), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Store_below_XDG_DATA_HOME_stops_the_service_until_a_directory_is_set(bool hasDefault)
+    {
+        const string variables = "HOME=$0/home XDG_DATA_HOME=$0/xdg";
+        CreateStore($"{_root}/xdg/lockservice");
+        if (hasDefault)
+        {
+            CreateStore(Default);
+        }
+
+        string output = await CheckAsync(variables);
+
+        Assert.Contains($"LockService__DataDirectory={_root}/xdg/lockservice", output, StringComparison.Ordinal);
+        Assert.Contains(Default, output, StringComparison.Ordinal);
+        Assert.Equal(hasDefault, output.Contains("has another store", StringComparison.Ordinal));
+        Assert.Contains("embedded store at", await CheckAsync($"{variables} LockService__DataDirectory=$0/own"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("HOME=$0/home XDG_DATA_HOME=$0/home/.local/share")]
+    [InlineData("HOME=$0/home/ XDG_DATA_HOME=$0/home//.local/share/")]
+    [InlineData("HOME=$0/home XDG_DATA_HOME=$0/alias/.local/share")]
+    [InlineData("HOME=$0/alias XDG_DATA_HOME=$0/home/.local/share")]
+    [InlineData("HOME=$0/home XDG_DATA_HOME=$0/project")]
+    public async Task XDG_DATA_HOME_that_leads_to_the_default_store_is_accepted(string variables)
+    {
+        CreateStore(Default);
+        Directory.CreateSymbolicLink($"{_root}/alias", "home/");
+        Directory.CreateSymbolicLink($"{_root}/project/lockservice", "../alias/.local/share/lockservice");
+
+        Assert.Contains("embedded store at", await CheckAsync(variables), StringComparison.Ordinal);
+    }
 
     [Theory]
     [InlineData("")]
     [InlineData("HOME=/")]
+    [InlineData("XDG_DATA_HOME=$0/xdg")]
     public async Task Without_a_home_the_service_asks_for_a_directory(string variables) =>
         Assert.Contains("DataDirectory: it must be set", await CheckAsync(variables), StringComparison.Ordinal);
 
@@ -43,9 +83,12 @@ public sealed class DefaultDataDirectoryTests : IDisposable
         string output = await CheckAsync("HOME=$0/home");
 
         Assert.Contains($"LockService__DataDirectory={_root}/project/lockservice-data", output, StringComparison.Ordinal);
-        Assert.Matches($"mv .*{_root}/project/lockservice-data.* '{_root}/home/.local/share/lockservice'", output);
+        Assert.Contains(Default, output, StringComparison.Ordinal);
         Assert.Contains("in memory", await CheckAsync("LockService__Store=memory"), StringComparison.Ordinal);
     }
+
+    private static void CreateStore(string directory) =>
+        new EmbeddedServer(new() { Directory = directory }, TimeProvider.System, NullLogger<EmbeddedServer>.Instance).Dispose();
 
     private async Task<string> CheckAsync(string variables)
     {

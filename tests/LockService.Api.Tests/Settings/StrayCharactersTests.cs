@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using LockService.Api.Settings;
 using LockService.EmbeddedStore;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -68,26 +67,19 @@ public sealed class StrayCharactersTests : IDisposable
     [InlineData("ZooKeeperSaslUser=a", "ZooKeeperPasswordsInClear=true", "ZooKeeperSaslPassword=[\"a # b\" ")]
     public void Inner_spaces_apostrophes_and_passwords_are_valid(params string[] settings) => Assert.Empty(ErrorsOf(Arguments(settings)));
 
-    [Theory]
-    [Trait("Category", "Integration")]
-    [InlineData("\r")]
-    [InlineData(" # Ada's $(disk)")]
-    public async Task Printed_command_moves_a_store_from_the_literal_path_to_the_intended_one(string stray)
+    [Fact]
+    public void Store_under_the_literal_value_is_reported_with_the_intended_directory()
     {
         string intended = Path.Combine(_directory, "data");
-        CreateStore(intended + stray);
+        CreateStore($"{intended} # disk");
 
-        string error = Assert.Single(ErrorsOf(Arguments($"DataDirectory={intended}{stray}")));
-        using Process shell = Process.Start("sh", ["-c", error[error.IndexOf("mkdir ", StringComparison.Ordinal)..]]);
-        await shell.WaitForExitAsync();
+        string error = Assert.Single(ErrorsOf(Arguments($"DataDirectory={intended} # disk")));
 
-        Assert.Equal(0, shell.ExitCode);
-        Assert.Equal([intended], Directory.GetDirectories(_directory));
-        Assert.True(File.Exists(Path.Combine(intended, "map.db")));
+        Assert.EndsWith($"move the files in '{intended} # disk' to '{intended}'.", error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void No_command_is_printed_that_would_mix_two_stores()
+    public void No_move_is_advised_that_would_mix_two_stores()
     {
         string intended = Path.Combine(_directory, "data");
         CreateStore(intended);
@@ -96,7 +88,7 @@ public sealed class StrayCharactersTests : IDisposable
         string error = Assert.Single(ErrorsOf(Arguments($"DataDirectory={intended} # disk")));
 
         Assert.Contains("has another store", error, StringComparison.Ordinal);
-        Assert.DoesNotContain("mkdir", error, StringComparison.Ordinal);
+        Assert.DoesNotContain("move the files", error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -33,8 +33,9 @@ embedded=(-e LockService__Store=embedded -e LockService__Anonymous=true lockserv
 fails_with LockService__ZooKeeper podman run --rm lockservice
 mkdir of-root
 fails_with 'uid 1654 cannot write to /data' podman run --rm -v "$PWD/of-root:/data" "${embedded[@]}"
-podman run -d --name without-volume "${embedded[@]}"
-eventually prints 'no volume is mounted' podman logs without-volume
+fails_with 'no volume is mounted at /data' podman run --rm "${embedded[@]}"
+podman run -d --name elsewhere -e LockService__DataDirectory=/data/store "${embedded[@]}"
+eventually prints 'no volume is mounted' podman logs elsewhere
 
 # docker buildx uses Syft to generate the SBOM.
 podman save --output lockservice.tar lockservice
