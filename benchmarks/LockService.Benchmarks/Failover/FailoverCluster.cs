@@ -31,7 +31,9 @@ internal sealed class FailoverCluster(ZooKeeperEnsemble ensemble) : IAsyncDispos
 
             // Otherwise the instance would learn the servers' real addresses, and bypass the links.
             const string setting = "--LockService:ZooKeeperFollowReconfiguration=false";
-            _instances.Add((await ServiceProcess.StartAsync(ServiceProcess.Executable, servers, setting), links));
+            _instances.Add(
+                (await ServiceProcess.StartAsync(ServiceProcess.Executable, servers, setting, "--LockService:Anonymous=true"), links)
+            );
         }
     }
 

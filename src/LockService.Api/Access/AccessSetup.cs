@@ -73,13 +73,15 @@ internal static class AccessSetup
     internal static void UseClientAuthorization(this WebApplication app)
     {
         AccessOptions options = OptionsOf(app.Services);
-        if (!options.IsOn)
+        if (options.IsOn)
         {
-            return;
+            app.UseWhen(context => !RequestAuthorizer.Admits(context, options), unauthenticated => unauthenticated.UseAuthorization());
+            app.Use(app.Services.GetRequiredService<CredentialLifetimeMiddleware>().InvokeAsync);
         }
-
-        app.UseWhen(context => !RequestAuthorizer.Admits(context, options), unauthenticated => unauthenticated.UseAuthorization());
-        app.Use(app.Services.GetRequiredService<CredentialLifetimeMiddleware>().InvokeAsync);
+        else if (options.IsLocalOnly)
+        {
+            app.Use(AnonymousProxyGuard.InvokeAsync);
+        }
     }
 
     /// <summary>The scheme that handles the request; null for API keys. A JSON Web Token has two dots, an API key has one.</summary>

@@ -16,7 +16,7 @@ internal sealed class BrowserGuardMiddleware(RequestDelegate next, IOptions<Guar
     /// </summary>
     private readonly HostAllowList _hosts = new(
         access.Value.IsOn && guards.Value.Hosts.Length == 0 ? [GuardOptions.AnyHost] : guards.Value.Hosts,
-        access.Value.IsOn || access.Value.Anonymous
+        !access.Value.IsLocalOnly
     );
 
     private readonly string[] _origins = guards.Value.Origins;

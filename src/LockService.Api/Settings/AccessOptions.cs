@@ -37,11 +37,14 @@ internal sealed class AccessOptions : IValidatableObject
     /// </summary>
     public string Public { get; set; } = "document,console";
 
-    /// <summary>Whether the service may listen on a non-loopback address without authentication. Default: false.</summary>
+    /// <summary>Whether other machines may use the service without authentication, directly or through a proxy. Default: false.</summary>
     public bool Anonymous { get; set; }
 
     /// <summary>Whether clients must authenticate.</summary>
     internal bool IsOn => KeyFile is not null || AcceptsTokens;
+
+    /// <summary>Whether only clients on this machine may use the service, because nothing else protects it.</summary>
+    internal bool IsLocalOnly => !IsOn && !Anonymous;
 
     internal bool AcceptsTokens => TokenAuthority is not null || TokenKeyFile is not null;
 

@@ -38,7 +38,7 @@ internal static class ListenAddresses
             yield return $"'{address}' is not an address to listen on, such as http://127.0.0.1:8080.";
         }
 
-        if (access is { IsOn: false, Anonymous: false } && FindOpen(configuration) is { } open)
+        if (access.IsLocalOnly && FindOpen(configuration) is { } open)
         {
             yield return Unprotected(open);
         }

@@ -14,6 +14,7 @@ public sealed class ForwardedAddressTests
         await using var service = new ServiceFactory(host =>
             host.UseSetting("urls", "http://127.0.0.1:0")
                 .UseSetting("LockService:Store", "memory")
+                .UseSetting("LockService:Anonymous", "true")
                 .ConfigureAppConfiguration(configuration => configuration.AddInMemoryCollection([new("ForwardedHeaders_Enabled", "true")]))
         );
         service.UseKestrel();
@@ -24,7 +25,7 @@ public sealed class ForwardedAddressTests
     [Fact]
     public async Task Forwarded_addresses_are_followed_only_through_trusted_proxies()
     {
-        await using InProcessService service = await InProcessService.StartAsync("TrustedProxies=127.0.0.1,10.1.0.0/16");
+        await using InProcessService service = await InProcessService.StartAsync("Anonymous=true", "TrustedProxies=127.0.0.1,10.1.0.0/16");
 
         Assert.Equal("198.51.100.4", await OwnerAsync(service.Caller, "203.0.113.9, 198.51.100.4, 10.1.2.3"));
     }
@@ -32,7 +33,7 @@ public sealed class ForwardedAddressTests
     [Fact]
     public async Task Forwarded_header_from_an_unlisted_proxy_is_ignored()
     {
-        await using InProcessService service = await InProcessService.StartAsync("TrustedProxies=10.1.0.0/16");
+        await using InProcessService service = await InProcessService.StartAsync("Anonymous=true", "TrustedProxies=10.1.0.0/16");
 
         Assert.Equal("127.0.0.1", await OwnerAsync(service.Caller, "203.0.113.9"));
     }

@@ -24,6 +24,7 @@ public sealed class ClientQuotaTests
         await using InProcessService service = await InProcessService.StartAsync(
             "MaxWaiters=30",
             "PrincipalSharePercent=10",
+            "Anonymous=true",
             "TrustedProxies=127.0.0.1"
         );
         Caller caller = service.Caller;
@@ -54,6 +55,7 @@ public sealed class ClientQuotaTests
         await using InProcessService service = await InProcessService.StartAsync(
             "MaxWaiters=10",
             "PrincipalSharePercent=10",
+            "Anonymous=true",
             "TrustedProxies=127.0.0.1"
         );
         using EventReader events = await EventReader.OpenAsync(service.Http, "/v1/leases/revoked", s_alice);
@@ -70,6 +72,7 @@ public sealed class ClientQuotaTests
         await using InProcessService service = await InProcessService.StartAsync(
             "MaxConnections=50",
             "PrincipalSharePercent=10",
+            "Anonymous=true",
             "TrustedProxies=127.0.0.1"
         );
         var open = new List<TcpClient>();
@@ -97,6 +100,7 @@ public sealed class ClientQuotaTests
         await using InProcessService service = await InProcessService.StartAsync(
             "MaxConnections=10",
             "PrincipalSharePercent=10",
+            "Anonymous=true",
             "TrustedProxies=127.0.0.1"
         );
         string head =
@@ -123,6 +127,7 @@ public sealed class ClientQuotaTests
     {
         await using InProcessService service = await InProcessService.StartAsync(
             "EmbeddedMaxMegabytes=4",
+            "Anonymous=true",
             "TrustedProxies=127.0.0.1",
             "PrincipalSharePercent=50"
         );

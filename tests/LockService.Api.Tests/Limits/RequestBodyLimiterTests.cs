@@ -22,7 +22,7 @@ public sealed class RequestBodyLimiterTests
     [SuppressMessage("Reliability", "CA2000", Justification = "The clients in the list are disposed at the end of the test.")]
     public async Task Many_slow_uploads_limit_only_their_own_client()
     {
-        await using InProcessService service = await InProcessService.StartAsync("TrustedProxies=127.0.0.1");
+        await using InProcessService service = await InProcessService.StartAsync("Anonymous=true", "TrustedProxies=127.0.0.1");
         byte[] begun = Encoding.ASCII.GetBytes(
             $"PUT /v1/config/slow HTTP/1.1\r\nHost: localhost\r\nX-Forwarded-For: 192.0.2.1\r\nContent-Type: application/json\r\nContent-Length: 500000\r\n\r\n\"{new string('x', 200_000)}"
         );

@@ -65,7 +65,12 @@ internal sealed class BalancedCluster(ZooKeeperEnsemble ensemble) : IAsyncDispos
 
     private async Task<ServiceProcess> StartInstanceAsync(string executable)
     {
-        ServiceProcess instance = await ServiceProcess.StartAsync(executable, ensemble.ConnectString, "--LockService:DrainDelayMs=3000");
+        ServiceProcess instance = await ServiceProcess.StartAsync(
+            executable,
+            ensemble.ConnectString,
+            "--LockService:Anonymous=true",
+            "--LockService:DrainDelayMs=3000"
+        );
         await instance.ReadyAsync();
         return instance;
     }

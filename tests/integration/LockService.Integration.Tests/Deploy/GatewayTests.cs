@@ -39,6 +39,7 @@ public sealed partial class GatewayTests : IAsyncLifetime
         string[] settings =
         [
             "--LockService:Store=memory",
+            "--LockService:Anonymous=true",
             $"--Kestrel:Certificates:Default:Path={PathOf("tls.crt")}",
             $"--Kestrel:Certificates:Default:KeyPath={PathOf("tls.key")}",
             "--Kestrel:EndpointDefaults:Protocols=Http1AndHttp2",

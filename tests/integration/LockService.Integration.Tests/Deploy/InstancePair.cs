@@ -12,7 +12,7 @@ internal sealed class InstancePair(EmbeddedTestServer store, ServiceProcess[] in
     {
         var store = new EmbeddedTestServer();
         ServiceProcess[] instances = await Task.WhenAll(
-            Enumerable.Range(0, 2).Select(_ => ServiceProcess.StartPatientAsync($"127.0.0.1:{store.Port}"))
+            Enumerable.Range(0, 2).Select(_ => ServiceProcess.StartPatientAsync($"127.0.0.1:{store.Port}", "--LockService:Anonymous=true"))
         );
         await Task.WhenAll(instances.Select(instance => instance.ReadyAsync()));
         return new InstancePair(store, instances);

@@ -20,7 +20,7 @@ public sealed class ProxiedService : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _service = await ServiceProcess.StartPatientAsync("", "--LockService:Store=memory", PathBase);
+        _service = await ServiceProcess.StartPatientAsync("", "--LockService:Store=memory", "--LockService:Anonymous=true", PathBase);
         await _service.ReadyAsync();
         Nginx = await ShippedProxy.StartAsync(ShippedProxy.Nginx, Port);
     }

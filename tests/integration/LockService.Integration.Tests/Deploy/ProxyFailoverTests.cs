@@ -35,6 +35,7 @@ public sealed class ProxyFailoverTests(ProxiedService service) : IClassFixture<P
         await using ServiceProcess isolated = await ServiceProcess.StartAsync(
             ServiceProcess.Executable,
             $"127.0.0.1:{FreePort.Next()}",
+            "--LockService:Anonymous=true",
             ProxiedService.PathBase
         );
 

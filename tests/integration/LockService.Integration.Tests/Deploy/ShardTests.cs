@@ -60,6 +60,7 @@ public sealed class ShardTests
         ServiceProcess.StartPatientAsync(
             zooKeeper.ConnectString,
             $"--LockService:PathBase={pathBase}",
+            "--LockService:Anonymous=true",
             "--LockService:SessionTimeoutMs=30000"
         );
 

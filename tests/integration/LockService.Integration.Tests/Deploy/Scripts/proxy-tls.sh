@@ -5,7 +5,7 @@ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=l
 # HTTP/2 is on, because a health check must not negotiate it.
 $AS_USER "$SERVICE" --urls "https://127.0.0.1:$OTHER_PORT" --LockService:Store=memory --LockService:PathBase=/shard-a \
   --Kestrel:Certificates:Default:Path=tls.crt --Kestrel:Certificates:Default:KeyPath=tls.key \
-  --Kestrel:EndpointDefaults:Protocols=Http1AndHttp2 &
+  --Kestrel:EndpointDefaults:Protocols=Http1AndHttp2 --LockService:Anonymous=true &
 eventually curl -fsS --cacert tls.crt "https://localhost:$OTHER_PORT/readyz"
 
 if [[ $1 == ingress ]]; then
