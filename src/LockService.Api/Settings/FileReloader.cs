@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 using LockService.Store.Background;
 
@@ -21,16 +22,38 @@ internal sealed partial class FileReloader(BackgroundWork background, TimeProvid
     internal ReloadedFile<T> Watch<T>(string path, Func<byte[], T?, T> parse)
         where T : class
     {
-        var file = new ReloadedFile<T>(parse(ReadBytes(path), null));
-        background.Start("reloading a file", () => PollAsync(path, () => file.Content = parse(ReadBytes(path), file.Content)));
+        byte[] first = ReadRaw(path);
+        var file = new ReloadedFile<T>(parse(ToUtf8(first), null));
+        string? loggedDigest = null;
+        LogIfNew(first);
+        background.Start("reloading a file", () => PollAsync(path, Reload));
         return file;
+
+        void Reload()
+        {
+            byte[] bytes = ReadRaw(path);
+            file.Content = parse(ToUtf8(bytes), file.Content);
+            LogIfNew(bytes);
+        }
+
+        void LogIfNew(byte[] bytes)
+        {
+            string digest = Convert.ToHexStringLower(SHA256.HashData(bytes));
+            if (digest != loggedDigest)
+            {
+                Log.Loaded(log, path, digest);
+                loggedDigest = digest;
+            }
+        }
     }
 
     public void Dispose() => _disposed.Cancel();
 
     /// <summary>Reads a file. Text with a byte order mark, which Windows PowerShell writes, is returned as plain UTF-8.</summary>
     /// <exception cref="FormatException">The file is larger than 1 MiB or is not a regular file.</exception>
-    internal static byte[] ReadBytes(string path)
+    internal static byte[] ReadBytes(string path) => ToUtf8(ReadRaw(path));
+
+    private static byte[] ReadRaw(string path)
     {
         // Sharing lets an operator on Windows replace the file while it is being read.
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
@@ -41,7 +64,11 @@ internal sealed partial class FileReloader(BackgroundWork background, TimeProvid
 
         byte[] bytes = new byte[file.Length];
         file.ReadExactly(bytes);
+        return bytes;
+    }
 
+    private static byte[] ToUtf8(byte[] bytes)
+    {
         // Latin-1 stands for "no byte order mark", as in a PKCS #12 file.
         using var reader = new StreamReader(new MemoryStream(bytes), Encoding.Latin1, detectEncodingFromByteOrderMarks: true);
         string text = reader.ReadToEnd();
@@ -85,5 +112,8 @@ internal sealed partial class FileReloader(BackgroundWork background, TimeProvid
 
         [LoggerMessage(2, LogLevel.Information, "{Path} can be used again")]
         internal static partial void ValidAgain(ILogger log, string path);
+
+        [LoggerMessage(3, LogLevel.Information, "Loaded {Path}, whose SHA-256 is {Digest}")]
+        internal static partial void Loaded(ILogger log, string path, string digest);
     }
 }

@@ -9,7 +9,7 @@ namespace LockService.Api.Settings;
 /// Unlike <c>AddJsonFile(reloadOnChange: true)</c>, it validates a new version before publishing it. An invalid version is logged and
 /// ignored as a whole. If it were published, <c>IOptionsMonitor</c> would throw on every request until the file was fixed.
 /// </remarks>
-internal sealed partial class SettingsFile : ConfigurationProvider, IConfigurationSource
+internal sealed class SettingsFile : ConfigurationProvider, IConfigurationSource
 {
     private const string LogLevelPrefix = "Logging:LogLevel:";
 
@@ -24,7 +24,6 @@ internal sealed partial class SettingsFile : ConfigurationProvider, IConfigurati
         }
 
         var source = new SettingsFile();
-        ILogger log = app.Services.GetRequiredService<ILogger<SettingsFile>>();
         ((IConfigurationBuilder)app.Configuration).Add(source);
         app.Services.GetRequiredService<FileReloader>().Watch<byte[]>(path, Reload);
 
@@ -34,7 +33,6 @@ internal sealed partial class SettingsFile : ConfigurationProvider, IConfigurati
             {
                 source.Data = Parse(bytes);
                 source.OnReload();
-                Log.Applied(log, path);
             }
 
             return bytes;
@@ -92,11 +90,5 @@ internal sealed partial class SettingsFile : ConfigurationProvider, IConfigurati
         return s_quotas.Any(quota => key.Equals($"{Setting.Section}:{quota}", StringComparison.OrdinalIgnoreCase))
             ? null
             : $"{key} cannot change while the service runs. The file may contain only log levels and {string.Join(", ", s_quotas)}.";
-    }
-
-    private static partial class Log
-    {
-        [LoggerMessage(3, LogLevel.Information, "Applied the settings in {Path}")]
-        internal static partial void Applied(ILogger log, string path);
     }
 }

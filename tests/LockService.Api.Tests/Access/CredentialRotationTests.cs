@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net.Sockets;
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using LockService.Testing;
@@ -30,6 +31,20 @@ public sealed class CredentialRotationTests(VerboseKeyedService service) : IClas
         );
 
         Assert.Equal(1, (await latest.CallerOf(service).PostAsync(path, null, request)).Expect(200).Number("value"));
+    }
+
+    [Fact]
+    public async Task New_key_file_is_logged_once_with_its_digest_and_is_then_in_effect()
+    {
+        TestKey key = TestKey.New();
+        service.Set("announced", [key], "read *");
+        string digest = Convert.ToHexStringLower(SHA256.HashData(await File.ReadAllBytesAsync(service.KeyFile)));
+
+        await Eventually.TrueAsync("the reload is logged", () => service.Instance.Log.Contains(digest, StringComparison.Ordinal));
+
+        (await key.CallerOf(service).GetAsync("/v1/locks/a")).Expect(200);
+        await service.AddAsync(("later", ["read *"]));
+        Assert.Single(service.Instance.Log.Split('\n'), line => line.Contains(digest, StringComparison.Ordinal));
     }
 
     [Fact]

@@ -33,14 +33,14 @@ public sealed class SettingsFileTests : IDisposable
         (await caller.PostAsync("/v1/queues/q/enqueue", large)).ExpectProblem(429, "quota-exceeded");
         Assert.False(audit.IsEnabled(LogLevel.Information));
 
-        await ChangeAsync("{}", "Applied the settings");
+        await ChangeAsync("{}", "whose SHA-256 is");
         (await caller.PostAsync("/v1/queues/q/enqueue", large)).Expect(201);
         await Eventually.TrueAsync("the audit is on", () => audit.IsEnabled(LogLevel.Information));
 
-        await ChangeAsync("""{"LockService":{"PrincipalSharePercent":1}}""", "Applied the settings");
+        await ChangeAsync("""{"LockService":{"PrincipalSharePercent":1}}""", "whose SHA-256 is");
         Assert.Equal(("waiting requests", 1), await RefusalAsync(async () => await await Task.WhenAny(WaitAsync(), WaitAsync())));
 
-        await ChangeAsync("""{"LockService":{"RequestsPerSecond":1}}""", "Applied the settings");
+        await ChangeAsync("""{"LockService":{"RequestsPerSecond":1}}""", "whose SHA-256 is");
         Assert.Equal(("requests per second", 1), await RefusalAsync(() => caller.GetAsync("/v1/status")));
 
         Task<Response> WaitAsync() => caller.PostAsync("/v1/queues/empty/dequeue", """{"waitMs":60000}""");
