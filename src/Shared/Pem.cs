@@ -12,6 +12,9 @@ namespace LockService.Shared;
 /// </remarks>
 internal static class Pem
 {
+    private const string Rsa = "1.2.840.113549.1.1.1";
+    private const string EllipticCurve = "1.2.840.10045.2.1";
+
     /// <summary>The dashes of a boundary in UTF-8, decoded as UTF-16 because the first part of a concatenated file was.</summary>
     private const string DashesAsUtf16 = "\u2D2D\u2D2D";
 
@@ -42,7 +45,8 @@ internal static class Pem
     /// <exception cref="CryptographicException">A text is invalid, or the key is missing, encrypted or that of another certificate.</exception>
     internal static X509Certificate2 ReadWithKey(string certificates, string key, string? password = null)
     {
-        string own = ReadCertificates(certificates)[0].ExportCertificatePem();
+        X509Certificate2 first = ReadCertificates(certificates)[0];
+        string own = first.ExportCertificatePem();
         string keys = SeparateBlocks(key, "private key", "openssl pkey -inform der -in KEY -out NEW-KEY");
         if (!keys.Contains("PRIVATE KEY-----", StringComparison.Ordinal))
         {
@@ -61,6 +65,10 @@ internal static class Pem
         try
         {
             return isEncrypted ? X509Certificate2.CreateFromEncryptedPem(own, keys, password) : X509Certificate2.CreateFromPem(own, keys);
+        }
+        catch (CryptographicException e) when (first.GetKeyAlgorithm() is not (Rsa or EllipticCurve))
+        {
+            throw new CryptographicException("the first certificate's key must be RSA or ECDSA, and not Ed25519, Ed448 or RSA-PSS.", e);
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException)
         {

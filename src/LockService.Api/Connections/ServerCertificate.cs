@@ -76,7 +76,7 @@ internal sealed class ServerCertificate
         catch (Exception e) when (e is CryptographicException or NotSupportedException)
         {
             throw new CryptographicException(
-                $"it is neither PEM text nor a PKCS #12 file with a private key and this password ({e.Message.TrimEnd('.')}). "
+                $"it is neither PEM text nor a PKCS #12 file with an RSA or ECDSA key and this password ({e.Message.TrimEnd('.')}). "
                     + "Convert DER with `openssl x509 -inform der -in FILE -out NEW-FILE`.",
                 e
             );

@@ -151,7 +151,7 @@ internal sealed class AccessOptions : IValidatableObject
     {
         if (SigningKeys.Read(file).Keys.Count == 0)
         {
-            throw new FormatException("it contains no signing key. Only elliptic curve keys and RSA keys of at least 2048 bits count.");
+            throw new FormatException("it contains no signing key. Only P-256, P-384, P-521 and RSA of at least 2048 bits count.");
         }
     }
 

@@ -75,6 +75,7 @@ internal sealed partial record TelemetryVariables(bool HasEndpoint, IReadOnlyLis
             [.., "PROTOCOL"] when value.ToLowerInvariant() is not ("grpc" or "http/protobuf") => "grpc or http/protobuf",
             [.., "SAMPLER"] when !Sampler().IsMatch(value) => "always_on, always_off or traceidratio, each optionally after parentbased_",
             [.., "SAMPLER", "ARG"] when !IsRatio(value) => "a number from 0 to 1",
+            [.., "OTLP", _, "TIMEOUT"] => "supported. Set OTEL_EXPORTER_OTLP_TIMEOUT, which applies to all signals",
             [.., "TIMEOUT"] when ParseInteger(value) is not >= 0 => "a number of milliseconds, or 0 for no limit",
             [.., "EXPORT", "INTERVAL"] when ParseInteger(value) is not (> 0 or -1) => "a positive number of milliseconds, or -1 for never",
             [_, "BSP" or "BLRP", .., "DELAY" or "SIZE"] when ParseInteger(value) is not > 0 => "a positive integer",

@@ -1,6 +1,8 @@
+using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using LockService.Api.Connections;
 using LockService.Api.Principals;
 using LockService.Testing;
 using Xunit;
@@ -108,6 +110,29 @@ public sealed class CertificateFilesTests : IDisposable
         string error = Assert.Single(await FailedStart.FailAsync(settings));
         Assert.Contains(cause, error, StringComparison.Ordinal);
         Assert.Contains(Certificate, error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [Trait("Category", "Integration")]
+    [InlineData("ed25519", "crt")]
+    [InlineData("ed448", "crt")]
+    [InlineData("rsa-pss", "crt")]
+    [InlineData("ed25519", "p12")]
+    public async Task Valid_key_of_another_algorithm_is_rejected_with_the_supported_ones(string algorithm, string extension)
+    {
+        string script = $"""
+            cd "$0" && openssl req -x509 -newkey {algorithm} -nodes -subj /CN=localhost -keyout tls.key -out tls.crt 2> /dev/null &&
+              openssl pkcs12 -export -passout pass: -inkey tls.key -in tls.crt -out tls.p12
+            """;
+        using Process openssl = Process.Start("sh", ["-c", script, _directory]);
+        await openssl.WaitForExitAsync();
+        Assert.Equal(0, openssl.ExitCode);
+        var files = new CertificateFiles("", Path.ChangeExtension(Certificate, extension), extension == "crt" ? Key : null, null);
+
+        string error = Assert.Throws<FormatException>(files.Load).Message;
+
+        Assert.Contains("RSA or ECDSA", error, StringComparison.Ordinal);
+        Assert.DoesNotContain("damaged", error, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -45,6 +45,9 @@ public sealed class TelemetryVariablesTests
             "OTEL_EXPORTER_OTLP_TRACES_PROTOCOL=http/json",
             "OTEL_METRIC_EXPORT_TIMEOUT=-5",
             "OTEL_EXPORTER_OTLP_TIMEOUT=-5",
+            "OTEL_EXPORTER_OTLP_TRACES_TIMEOUT=5000",
+            "OTEL_EXPORTER_OTLP_METRICS_TIMEOUT=5000",
+            "OTEL_EXPORTER_OTLP_LOGS_TIMEOUT=5000",
             "OTEL_TRACES_SAMPLER=never",
             "OTEL_TRACES_SAMPLER_ARG=5%",
             "OTEL_BSP_MAX_QUEUE_SIZE=0",
@@ -54,6 +57,7 @@ public sealed class TelemetryVariablesTests
 
         await Eventually.TrueAsync("logs are exported", () => receiver.Has("/v1/logs", "Now listening"));
         Assert.All(settings, setting => Assert.Contains($"{setting.Split('=')[0]} is ignored", service.Log, StringComparison.Ordinal));
+        Assert.Contains("Set OTEL_EXPORTER_OTLP_TIMEOUT", service.Log, StringComparison.Ordinal);
         Assert.DoesNotContain("hush", service.Log, StringComparison.Ordinal);
     }
 
