@@ -51,9 +51,9 @@ public sealed class DotnetPackageTests(DotnetPackages packages) : IClassFixture<
         SetExampleVersion("Swashbuckle", swashbuckle);
         SetExampleVersion("OpenTelemetry", openTelemetry);
 
-        string printed = await packages.RunAsync("dotnet", "run", "--project", $"{_folder}/Shop.Tests", "--", "-noColor");
+        string printed = await packages.RunAsync("sh", "-c", "cd \"$0\" && dotnet test --project Shop.Tests --no-ansi", _folder);
 
-        Assert.Contains("Total: 2, Errors: 0, Failed: 0, Skipped: 0", printed, StringComparison.Ordinal);
+        Assert.Contains("succeeded: 2", printed, StringComparison.Ordinal);
     }
 
     [Fact]
