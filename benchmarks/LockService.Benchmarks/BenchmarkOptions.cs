@@ -13,7 +13,7 @@ internal sealed record BenchmarkOptions
         Usage: {Launcher} COMMAND [OPTION VALUE]...
 
         Commands:
-          all         The seven sections below, in about 40 minutes
+          all         The sections below, in about 40 minutes
           deployed    Three instances with idempotency keys and network delays, beside etcd and PostgreSQL
           libraries   The same lock cycles through each of the five client libraries, beside plain HTTP
           embedded    The default installation: one instance with the embedded store, beside one etcd member
@@ -21,12 +21,13 @@ internal sealed record BenchmarkOptions
           surge       Whether holders keep their leases when 8,000 clients arrive at new instances, beside etcd
           backlog     How soon the rate of 7,500 callers on 1,000 locks recovers from an outage of ZooKeeper
           failover    How long clients are stopped while an instance or a server is frozen, slow or cut off, beside etcd
+          zookeeper   This project's ZooKeeper client beside ZooKeeperNetEx, with one caller and with 64
 
         Options:
           --page FILE            The Markdown page whose tables are rewritten (none)
           --readme FILE          deployed: the Markdown page whose summary table is rewritten (none)
-          --against EXECUTABLE   all but libraries and failover: alternate with this build. Its figures are not written to --page (none)
-          --rows A,B             every section but startup: only these rows. An unknown name prints the list (all rows)
+          --against EXECUTABLE   all but libraries, failover and zookeeper: alternate with this build. Its figures are not written to --page (none)
+          --rows A,B             every section but startup and zookeeper: only these rows. An unknown name prints the list (all rows)
           --warm-up S            deployed, libraries, startup: the warm-up of ZooKeeper's JIT compilers, in seconds (120)
           --rounds N             deployed, libraries, embedded, startup: the number of rounds. failover: the trials with a frozen leader (3)
           --seconds S            deployed, libraries, embedded: the length of a round (2)

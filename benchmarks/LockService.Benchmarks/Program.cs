@@ -8,6 +8,7 @@ using LockService.Benchmarks.Observers;
 using LockService.Benchmarks.Servers;
 using LockService.Benchmarks.Startup;
 using LockService.Benchmarks.Surge;
+using LockService.Benchmarks.ZooKeeperClients;
 using LockService.Testing;
 
 if (args is [Observer.Command, string plan])
@@ -22,10 +23,10 @@ try
     BenchmarkOptions options = BenchmarkOptions.Parse([.. args.Skip(1)]);
     run = args.FirstOrDefault() switch
     {
-        "all" or "startup" when options.Rows.Count > 0 => throw new ArgumentException(
+        "all" or "startup" or "zookeeper" when options.Rows.Count > 0 => throw new ArgumentException(
             "--rows needs deployed, libraries, embedded, surge, backlog or failover."
         ),
-        "libraries" or "failover" when options.Against is not null => throw new ArgumentException(
+        "libraries" or "failover" or "zookeeper" when options.Against is not null => throw new ArgumentException(
             "--against needs all, deployed, embedded, startup, surge or backlog."
         ),
         "all" => () => RunAllAsync(options),
@@ -36,6 +37,7 @@ try
         "surge" => new SurgeSection(options).RunAsync,
         "backlog" => new BacklogSection(options).RunAsync,
         "failover" => new FailoverSection(options).RunAsync,
+        "zookeeper" => OnNewEnsemble(new ZooKeeperClientsSection(options).RunAsync),
         var command => throw new ArgumentException($"Unknown command '{command}'."),
     };
 }
@@ -63,6 +65,7 @@ static async Task RunAllAsync(BenchmarkOptions options)
         // The ensemble is warm by now, so only the libraries and the load generator need a warm-up.
         await new LibrariesSection(options, options.WarmUp / 2).RunAsync(ensemble);
         await new StartupSection(options, ensemble).RunAsync(warmUp: TimeSpan.FromSeconds(5));
+        await new ZooKeeperClientsSection(options).RunAsync(ensemble);
     }
 
     await new EmbeddedSection(options).RunAsync();
