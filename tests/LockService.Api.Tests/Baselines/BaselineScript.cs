@@ -18,6 +18,7 @@ internal sealed class BaselineScript(Caller caller)
     private static readonly string[] s_unstable =
     [
         "ageMs",
+        "asOf",
         "availableAt",
         "detail",
         "expiresAt",

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using LockService.Testing;
 using Xunit;
 
@@ -108,6 +109,23 @@ public sealed class ForceReleaseEndpointTests(ServiceFixture fixture)
         Assert.InRange((long)listed["lockDelayRemainingMs"]!, 1, 60_000);
         (await ForceReleaseAsync()).Expect(204);
         (await AcquireAsync()).Expect(200);
+    }
+
+    [Fact]
+    public async Task Lock_delay_is_shown_before_the_revocation_and_then_in_the_wait_for_graph()
+    {
+        (await AcquireAsync("""{"owner":"ann","lockDelayMs":60000}""")).Expect(200);
+        Assert.Equal(60_000, (long?)(await fixture.Caller.GetAsync(Lock)).Json["holders"]![0]!["lockDelayMs"]);
+        Task<Response> waiting = AcquireAsync("""{"owner":"bob","waitMs":60000}""");
+        await Eventually.TrueAsync("the client waits", async () => (await fixture.Caller.GetAsync(Lock)).Number("queueLength") == 1);
+
+        (await ForceReleaseAsync()).Expect(204);
+
+        Response waits = await fixture.Caller.GetAsync("/v1/waits");
+        JsonNode edge = Assert.Single(waits.Json["items"]!.AsArray(), item => (string?)item!["lock"] == _name)!;
+        Assert.Equal(("bob", "ann", true), ((string?)edge["waiter"], (string?)edge["blocker"], (bool?)edge["lockDelay"]));
+        (await ForceReleaseAsync()).Expect(204);
+        (await waiting).Expect(200);
     }
 
     private Task<Response> AcquireAsync(string? json = null) => fixture.Caller.PostAsync($"{Lock}/acquire", json);
