@@ -21,6 +21,12 @@ internal sealed class AtomicWrite(string resource, string? account)
     /// </summary>
     internal const int AssumedPreviousBytes = 256;
 
+    /// <summary>The limits of <see cref="MayOvertake"/>: enough for a release that grants a dozen shared leases, or an ack of three messages.</summary>
+    private const int MaxHolderOperations = 100;
+
+    private const int MaxAckOperations = 8;
+    private const int MaxOvertakingBytes = 32 * 1024;
+
     private readonly List<WriteOperation> _operations = [];
     private List<(int Operation, WriteAttachment Attachment)>? _attachments;
     private List<EmbeddedData>? _embedded;
@@ -39,6 +45,23 @@ internal sealed class AtomicWrite(string resource, string? account)
 
     /// <summary>The account that pays for operations outside of any <see cref="ChargeTo"/> scope.</summary>
     internal string? Account => account;
+
+    /// <summary>The class of the request that the write serves.</summary>
+    internal RequestClass Class { get; init; } = RequestContext.Current.Class;
+
+    /// <summary>Whether the write may bypass a backlog of other writes (<see cref="CommitPipelines"/>).</summary>
+    /// <remarks>
+    /// The writes that overtake must not form a long backlog themselves. Admission bounds the lease ids of a client's extensions, but not
+    /// those of its acks, nor the bytes of its published values.
+    /// </remarks>
+    internal bool MayOvertake =>
+        Class switch
+        {
+            RequestClass.Extension => true,
+            RequestClass.Holder => _operations.Count <= MaxHolderOperations && Bytes <= MaxOvertakingBytes,
+            RequestClass.Ack => _operations.Count <= MaxAckOperations && Bytes <= MaxOvertakingBytes,
+            _ => false,
+        };
 
     /// <summary>If true, no quota rejects the write, regardless of the classes of its operations. Its usage is still counted.</summary>
     internal bool IsExempt { get; init; }

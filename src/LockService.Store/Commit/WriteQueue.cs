@@ -6,6 +6,7 @@ internal sealed class WriteQueue(int maxWrites, long maxBytes)
     private readonly Lock _gate = new();
     private Queue<PendingWrite> _waiting = new();
     private long _bytes;
+    private int _operations;
     private bool _closed;
     private bool _isBusy;
 
@@ -21,6 +22,7 @@ internal sealed class WriteQueue(int maxWrites, long maxBytes)
 
             _waiting.Enqueue(write);
             _bytes += write.Write.Bytes;
+            _operations += write.Write.Operations.Count;
             return true;
         }
     }
@@ -55,6 +57,15 @@ internal sealed class WriteQueue(int maxWrites, long maxBytes)
         }
     }
 
+    /// <summary>How many batches with the given limits the waiting writes would fill.</summary>
+    internal double CountBatches(int operations, int bytes)
+    {
+        lock (_gate)
+        {
+            return Math.Max((double)_operations / operations, (double)_bytes / bytes);
+        }
+    }
+
     /// <summary>
     /// Dequeues the oldest writes up to the given limits. The first write is taken even if it exceeds them. The queue then reports its
     /// pipeline as busy (<see cref="Load"/>) until a call returns no writes.
@@ -75,6 +86,7 @@ internal sealed class WriteQueue(int maxWrites, long maxBytes)
 
                 _waiting.Dequeue();
                 _bytes -= next.Write.Bytes;
+                _operations -= next.Write.Operations.Count;
                 if (!next.IsCompleted)
                 {
                     taken.Add(next);
@@ -113,6 +125,7 @@ internal sealed class WriteQueue(int maxWrites, long maxBytes)
             {
                 _waiting = new Queue<PendingWrite>(_waiting.Where(write => !write.IsCompleted));
                 _bytes = _waiting.Sum(write => (long)write.Write.Bytes);
+                _operations = _waiting.Sum(write => write.Write.Operations.Count);
             }
         }
     }

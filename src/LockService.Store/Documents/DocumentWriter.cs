@@ -101,6 +101,9 @@ internal sealed class DocumentWriter<T, TOutcome>(
     /// <summary>Reads, decides, writes, and resolves a conflict. Changes that the attempt does not complete stay in the batch.</summary>
     private async Task<AttemptEnd> AttemptAsync(Turn turn, AttemptEnd previous, Deadline deadline)
     {
+        // The attempt's reads, turn and repairs use the holders' queues if it serves a holder.
+        RequestContext.Current = ContextOf(CurrentBatch);
+
         // 1. Read. Changes may be cancelled or time out meanwhile.
         Basis basis = await TakeTurnAndLoadAsync(turn, previous, deadline);
         if (!CurrentBatch.PruneToPending(Clock))
@@ -145,7 +148,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
         if (isNewTurn)
         {
             // This read is not linearizable, so its result counts as cached state.
-            cached = await ReadForBatchAsync(Freshness.Session, deadline);
+            cached = await ReadAsync(Freshness.Session, deadline);
 
             // A turn is only one write, so include the changes that arrived while this writer waited for it.
             ExtendBatch();
@@ -159,7 +162,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
         // A read that follows a failed write is linearizable by itself, because that write went through a quorum after the changes had
         // arrived.
         Freshness freshness = previous == AttemptEnd.Conflict ? Freshness.Session : Freshness.Quorum;
-        DocumentNode<T> document = await ReadForBatchAsync(freshness, deadline);
+        DocumentNode<T> document = await ReadAsync(freshness, deadline);
         return new Basis(document, IsCached: false, session);
     }
 
@@ -270,6 +273,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
         var write = new AtomicWrite(path, payer?.Account)
         {
             Session = proposal.Basis.Session,
+            Class = ContextOf(proposal.Changes).Class,
             IsExempt = proposal.Changes.TrueForAll(static change => change.IsExempt),
             OnLateCommit = late => format.Policy.OnCommitted(path, proposal.Before.Content, proposal.After, late),
             Reread = _nodes,
@@ -449,20 +453,13 @@ internal sealed class DocumentWriter<T, TOutcome>(
         }
     }
 
-    /// <summary>If the batch has a holder's change, such as a release, reads in the holders' queue and within that holder's share.</summary>
+    /// <summary>The context of the first change of a holder, such as a release; otherwise one without an account.</summary>
     /// <remarks>
     /// A batch of new work reads without an account. It would otherwise wait behind its client's other reads, and a release of another
     /// client behind it. The load shedder bounds the number of such batches.
     /// </remarks>
-    private async Task<DocumentNode<T>> ReadForBatchAsync(Freshness freshness, Deadline deadline)
-    {
-        if (CurrentBatch.Find(static change => change.Context.IsHolder) is { } holders)
-        {
-            RequestContext.Current = holders.Context;
-        }
-
-        return await ReadAsync(freshness, deadline);
-    }
+    private static RequestContext ContextOf(List<DocumentChange<T>> changes) =>
+        changes.Find(static change => change.Context.IsHolder)?.Context ?? RequestContext.None;
 
     private async Task<DocumentNode<T>> ReadAsync(Freshness freshness, Deadline deadline)
     {

@@ -29,7 +29,7 @@ public sealed record RequestContext
     public static RequestContext Current
     {
         get => s_current.Value ?? None;
-        set => s_current.Value = value;
+        set => s_current.Value = ReferenceEquals(value, None) ? null : value;
     }
 
     /// <summary>The client's principal, or its address if it is anonymous.</summary>

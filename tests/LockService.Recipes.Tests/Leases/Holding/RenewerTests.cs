@@ -221,4 +221,37 @@ public sealed class RenewerTests(ZooKeeperFixture zooKeeper) : IClassFixture<Zoo
 
             Assert.InRange(cluster.Now - promised, TimeSpan.Zero, 15 * s_second);
         });
+
+    /// <summary>A write from a stale version would take three round trips, and would fail the other writes in its batch.</summary>
+    [Theory]
+    [InlineData(2, 0.34, false, 1)]
+    [InlineData(2, 0.67, true, 2)]
+    [InlineData(2, 0.67, false, 2)]
+    [InlineData(1, 0.9, false, 1)]
+    public Task Renewal_reads_first_if_its_cached_version_is_older_than_half_of_the_ttl_and_other_instances_exist(
+        int instanceCount,
+        double ageInTtls,
+        bool isRenewedElsewhere,
+        int roundTrips
+    ) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            CoordinationInstance instance = cluster.Start(network: network);
+            CoordinationInstance? other = instanceCount > 1 ? cluster.Start() : null;
+            await cluster.PassAsync(s_second);
+            LeaseGrant grant = await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("a", s_holderTry, default));
+            await cluster.PassAsync(grant.Ttl * ageInTtls / 2);
+            if (isRenewedElsewhere)
+            {
+                await RenewAsync(other!);
+            }
+
+            await cluster.PassAsync(grant.Ttl * ageInTtls / 2);
+
+            Assert.Equal(roundTrips, await cluster.CountRoundTripsAsync(network, () => RenewAsync(instance)));
+
+            async Task RenewAsync(CoordinationInstance at) =>
+                Assert.Single((await at.BulkLeases.RenewAsync([grant.LeaseId], null, default)).Renewed);
+        });
 }

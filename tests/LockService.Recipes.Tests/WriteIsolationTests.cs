@@ -1,0 +1,284 @@
+using System.Text;
+using LockService.Recipes.Leases;
+using LockService.Recipes.Preview.Groups;
+using LockService.Recipes.Preview.Once;
+using LockService.Recipes.Queues;
+using LockService.Recipes.Semaphores;
+using LockService.Recipes.Testing;
+using LockService.Simulation;
+using LockService.Simulation.Scenarios;
+using LockService.Store;
+using LockService.Store.Commit;
+using LockService.Store.Requests;
+using LockService.Store.Turns;
+using Xunit;
+using static LockService.Recipes.Tests.Leases.LockRequests;
+
+namespace LockService.Recipes.Tests;
+
+/// <summary>Counts the round trips that a holder's request takes while other writes form a backlog in the <see cref="CommitPipelines"/>.</summary>
+public sealed class WriteIsolationTests
+{
+    private const int BacklogBatches = 60;
+
+    private static readonly TimeSpan s_roundTrip = TimeSpan.FromMilliseconds(45);
+    private static readonly Deadline s_unlimited = new(long.MaxValue);
+
+    /// <summary>The slowest is the remote handover: a write from a stale cache, a read, a write, the waiter's read and a renewal.</summary>
+    [Theory]
+    [InlineData(CommitPipeline.MaxBatchOperations, 0)]
+    [InlineData(1, 300_000)]
+    public Task No_call_of_a_holder_waits_behind_a_backlog_of_operations_or_bytes(int operations, int bytes) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance[] instances = await StartAsync(cluster, count: 2);
+            List<(string Name, RequestClass Class, Func<Task> Send)> calls = await PrepareCallsAsync(cluster, instances[0], instances[1]);
+            Task backlog = FormBacklogAsync(instances[0], operations, bytes);
+            List<string> slow = [];
+
+            foreach ((string name, RequestClass requestClass, Func<Task> send) in calls)
+            {
+                int roundTrips = await CountRoundTripsAsync(cluster, requestClass, send);
+                if (roundTrips > 5)
+                {
+                    slow.Add($"{name}: {roundTrips}");
+                }
+            }
+
+            Assert.Empty(slow);
+            Assert.False(backlog.IsCompleted);
+            await backlog;
+        });
+
+    [Fact]
+    public Task Published_value_full_ack_and_new_work_stay_behind_the_backlog() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = (await StartAsync(cluster, count: 1))[0];
+            string loader = Assert.IsType<OnceResult.Loader>(await instance.Once.GetAsync("o", s_try, default)).Grant.LeaseId;
+            byte[] value = Encoding.UTF8.GetBytes($"\"{new string('x', 50_000)}\"");
+            string[] deliveries = await LeaseMessagesAsync(instance, "q", 10);
+            Task backlog = FormBacklogAsync(instance, CommitPipeline.MaxBatchOperations, bytes: 0, batches: 20);
+
+            int[] roundTrips = await Task.WhenAll(
+                CountRoundTripsAsync(cluster, RequestClass.Holder, () =>
+                    instance.Once.PublishAsync("o", loader, value, s_try.Ttl, null, default)
+                ),
+                CountRoundTripsAsync(cluster, RequestClass.Ack, () => instance.Queues.AckAsync("q", deliveries, default)),
+                CountRoundTripsAsync(cluster, RequestClass.NewWork, () => instance.Counters.IncrementAsync("c", new(), default))
+            );
+
+            Assert.All(roundTrips, taken => Assert.InRange(taken, 15, 25));
+            await backlog;
+        });
+
+    /// <summary>Each of the 4,000 leases is a small write of a holder. In one pipeline, they would take 10 round trips.</summary>
+    [Fact]
+    public Task Renewal_waits_for_half_of_the_writes_of_large_batch_renewals() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = (await StartAsync(cluster, count: 1))[0];
+            string lease = await AcquireAsync(instance, "l");
+            RequestContext.Current = new("flooder") { Class = RequestClass.Holder };
+            Task backlog = FormBacklogAsync(instance, operations: 1, bytes: 0, batches: 4_000);
+
+            int roundTrips = await CountRoundTripsAsync(cluster, RequestClass.Holder, () => RenewAsync(instance, lease));
+
+            Assert.InRange(roundTrips, 1, 7);
+            await backlog;
+        });
+
+    [Fact]
+    public Task Release_that_must_request_a_turn_does_not_wait_behind_the_backlog() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance[] instances = await StartAsync(cluster, count: 2);
+            string lease = await AcquireAsync(instances[0], "l");
+            Task backlog = FormBacklogAsync(instances[0], CommitPipeline.MaxBatchOperations, bytes: 0);
+            using (Turn other = instances[1].Get<TurnTaking>().Begin("/lockservice/locks/l"))
+            {
+                other.OnConflict(isUrgent: true);
+                Assert.True(await other.WaitAsync(instances[1].Get<CommitPipelines>().NewDeadline()));
+            }
+
+            int roundTrips = await CountRoundTripsAsync(cluster, RequestClass.Holder, () => ReleaseAsync(instances[0], lease));
+
+            Assert.InRange(roundTrips, 3, 5);
+            await backlog;
+        });
+
+    /// <summary>The grant has waited for so long that it is renewed before the response.</summary>
+    [Fact]
+    public Task Acquire_waits_behind_the_backlog_only_once() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = (await StartAsync(cluster, count: 1))[0];
+            await AcquireAsync(instance, "first");
+            Task before = FormBacklogAsync(instance, CommitPipeline.MaxBatchOperations, bytes: 0, batches: 35);
+
+            Task<int> acquire = CountRoundTripsAsync(cluster, RequestClass.NewWork, () => AcquireAsync(instance, "l"));
+            await cluster.PassAsync(10 * s_roundTrip);
+            Task behind = FormBacklogAsync(instance, CommitPipeline.MaxBatchOperations, bytes: 0, batches: 35);
+
+            Assert.InRange(await acquire, 30, 40);
+            await Task.WhenAll(before, behind);
+        });
+
+    /// <summary>As many clients as the load shedder admits send real batches, and retry after a failure.</summary>
+    [Theory]
+    [Trait("Category", "Integration")]
+    [InlineData("consumers")]
+    [InlineData("producers")]
+    public Task Batches_of_one_account_cost_another_no_lease(string load) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = (await StartAsync(cluster, count: 1))[0];
+            string[] queues = [.. Enumerable.Range(0, 180).Select(number => $"q{number}")];
+            foreach (string[] some in queues.Chunk(10))
+            {
+                await Task.WhenAll(some.Select(queue => EnqueueAsync(instance, queue, load == "consumers" ? 100 : 1)));
+            }
+
+            AcquireOptions options = s_try with { Ttl = TimeSpan.FromSeconds(3) };
+            string lease = (await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", options, default))).LeaseId;
+            TimeSpan end = cluster.Now + (2 * options.Ttl);
+            Task batches = Task.WhenAll(queues.Select(SendBatchesAsync));
+
+            while (cluster.Now < end)
+            {
+                await cluster.PassAsync(options.Ttl / 3);
+                Assert.InRange(await CountRoundTripsAsync(cluster, RequestClass.Holder, () => RenewAsync(instance, lease)), 1, 3);
+            }
+
+            await batches;
+
+            async Task SendBatchesAsync(string queue)
+            {
+                while (cluster.Now < end)
+                {
+                    Task batch =
+                        load == "consumers"
+                            ? instance.Queues.DequeueAsync(queue, 90, end - cluster.Now, s_try.Ttl, null, default)
+                            : EnqueueAsync(instance, queue, 100);
+                    Assert.True(await Record.ExceptionAsync(() => batch) is null or CoordinationException);
+                }
+            }
+        });
+
+    private static async Task<List<(string, RequestClass, Func<Task>)>> PrepareCallsAsync(
+        VirtualCluster cluster,
+        CoordinationInstance instance,
+        CoordinationInstance other
+    )
+    {
+        string[] locks = await Task.WhenAll(Enumerable.Range(0, 50).Select(number => AcquireAsync(instance, $"l{number}")));
+        string leader = (
+            await TestElections.ElectedAsync(instance.Elections.CampaignAsync("e", TestElections.Candidate("me"), default))
+        ).LeaseId;
+        string member = (await instance.Groups.JoinAsync("g", new JoinOptions { Member = "me" }, default))!.LeaseId;
+        string loader = Assert.IsType<OnceResult.Loader>(await instance.Once.GetAsync("o", s_try, default)).Grant.LeaseId;
+        PermitResult permit = await instance.Semaphores.AcquireAsync("s", new() { Owner = "me", Limit = 1 }, default);
+        string permits = Assert.IsType<PermitResult.Granted>(permit).Grant.LeaseId;
+        string[] deliveries = await LeaseMessagesAsync(instance, "q", 90);
+
+        // The first ack and the first nack of a queue create directories.
+        await instance.Queues.AckAsync("q", [deliveries[0]], default);
+        await instance.Queues.NackAsync("q", [deliveries[1]], TimeSpan.FromMinutes(1), default);
+
+        // So does the first handover to another instance.
+        string first = await AcquireAsync(instance, "first");
+        Task<AcquireResult> firstWaiter = other.Locks.AcquireAsync("first", s_wait, default);
+        await cluster.PassAsync(TimeSpan.FromSeconds(1));
+        await HandOverAsync(first, firstWaiter);
+
+        Task<AcquireResult> local = instance.Locks.AcquireAsync("l0", s_wait with { Key = TestKeys.Request("local") }, default);
+        Task<AcquireResult> remote = other.Locks.AcquireAsync("l1", s_wait with { Key = TestKeys.Request("remote") }, default);
+        AcquireOptions shared = s_wait with { Mode = LockMode.Shared };
+        Task<AcquireResult>[] readers = [.. Enumerable.Range(0, 10).Select(_ => instance.Locks.AcquireAsync("l2", shared, default))];
+        await cluster.PassAsync(TimeSpan.FromSeconds(1));
+
+        const RequestClass holder = RequestClass.Holder;
+        return
+        [
+            ("renew", holder, () => RenewAsync(instance, locks[0])),
+            ("renew for longer", holder, async () =>
+                Assert.NotNull(await instance.Locks.RenewAsync("l3", locks[3], 2 * s_try.Ttl, default))
+            ),
+            ("renew a batch", holder, async () => Assert.Empty((await instance.BulkLeases.RenewAsync(locks, null, default)).Lost)),
+            ("hand over", holder, () => HandOverAsync(locks[0], local)),
+            ("hand over to another instance", holder, () => HandOverAsync(locks[1], remote)),
+            ("hand over to readers", holder, () => HandOverAsync(locks[2], readers)),
+            ("release a batch", holder, async () => Assert.Empty((await instance.BulkLeases.ReleaseAsync(locks[3..])).Lost)),
+            ("release permits", holder, async () => Assert.True(await instance.Semaphores.ReleaseAsync("s", permits))),
+            ("release once", holder, async () => Assert.True(await instance.Once.ReleaseAsync("o", loader))),
+            ("resign", holder, async () => Assert.True(await instance.Elections.ResignAsync("e", leader))),
+            ("leave", holder, async () => Assert.True(await instance.Groups.LeaveAsync("g", member))),
+            ("extend", RequestClass.Extension, async () =>
+                Assert.Empty(await instance.Queues.ExtendAsync("q", deliveries[2..], null, default))
+            ),
+            ("ack", RequestClass.Ack, async () => Assert.Empty(await instance.Queues.AckAsync("q", [deliveries[2]], default))),
+            ("nack", RequestClass.Ack, async () =>
+                Assert.Empty(await instance.Queues.NackAsync("q", [deliveries[3]], TimeSpan.FromMinutes(1), default))
+            ),
+        ];
+
+        async Task HandOverAsync(string lease, params Task<AcquireResult>[] waiters)
+        {
+            await ReleaseAsync(instance, lease);
+            Assert.All(await Task.WhenAll(waiters), result => Assert.IsType<AcquireResult.Granted>(result));
+        }
+    }
+
+    private static async Task<CoordinationInstance[]> StartAsync(VirtualCluster cluster, int count)
+    {
+        CoordinationInstance[] instances = cluster.StartDistant(count, s_roundTrip.TotalMilliseconds / 2);
+        await cluster.Observer.CreateAsync("/backlog");
+        await cluster.PassAsync(TimeSpan.FromSeconds(3));
+
+        // A pipeline's first write creates its sequence znode, and the first large write measures the limit on a request.
+        await Task.WhenAll(instances.Select(instance => FormBacklogAsync(instance, operations: 1, bytes: 300_000, batches: 4)));
+        return instances;
+    }
+
+    /// <summary>Submits writes that wait for as long as it takes. Each fills a batch if it has 400 operations, or over 256 KiB.</summary>
+    private static Task FormBacklogAsync(CoordinationInstance instance, int operations, int bytes, int batches = BacklogBatches)
+    {
+        AtomicWrite write = new AtomicWrite("/backlog") { IsExempt = true }.Touch("/backlog", new byte[bytes]);
+        while (write.Operations.Count < operations)
+        {
+            write.Check("/backlog", -1);
+        }
+
+        return Task.WhenAll(
+            Enumerable.Range(0, batches).Select(_ => instance.Get<CommitPipelines>().CommitAsync(write, s_unlimited, default))
+        );
+    }
+
+    private static async Task<string> AcquireAsync(CoordinationInstance instance, string name) =>
+        (await TestInstances.GrantedAsync(instance.Locks.AcquireAsync(name, s_try, default))).LeaseId;
+
+    private static async Task RenewAsync(CoordinationInstance instance, string lease) =>
+        Assert.Empty((await instance.BulkLeases.RenewAsync([lease], null, default)).Lost);
+
+    private static async Task ReleaseAsync(CoordinationInstance instance, string lease) =>
+        Assert.Empty((await instance.BulkLeases.ReleaseAsync([lease])).Lost);
+
+    private static async Task EnqueueAsync(CoordinationInstance instance, string queue, int count) =>
+        await instance.Queues.EnqueueAsync(queue, [.. Enumerable.Repeat(new NewMessage("{}"u8.ToArray()), count)], null, default);
+
+    private static async Task<string[]> LeaseMessagesAsync(CoordinationInstance instance, string queue, int count)
+    {
+        await EnqueueAsync(instance, queue, count);
+        IReadOnlyList<LeasedMessage> messages = await instance.Queues.DequeueAsync(queue, count, s_try.Ttl, s_try.Ttl, null, default);
+        Assert.Equal(count, messages.Count);
+        return [.. messages.Select(message => message.LeaseId)];
+    }
+
+    private static async Task<int> CountRoundTripsAsync(VirtualCluster cluster, RequestClass requestClass, Func<Task> request)
+    {
+        RequestContext.Current = new("bystander") { Class = requestClass };
+        TimeSpan start = cluster.Now;
+        await request();
+        return (int)Math.Round((cluster.Now - start) / s_roundTrip);
+    }
+}
