@@ -5,6 +5,7 @@ using LockService.Simulation.Scenarios;
 using LockService.Store.Reads;
 using LockService.Store.Requests;
 using LockService.Store.Sessions;
+using LockService.ZooKeeper;
 using Xunit;
 using static LockService.Recipes.Tests.Leases.LockRequests;
 
@@ -107,6 +108,120 @@ public sealed class ReadIsolationTests
             }
         });
 
+    /// <summary>The acks need 80 round trips to read their ids. Anonymous clients have no account.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task Acks_of_stale_ids_delay_no_batch_renewal_or_read_and_another_clients_ack_only_by_their_share(bool hasAccount) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance[] instances = await StartAsync(cluster);
+            CoordinationInstance busy = instances[0];
+            string lease = await AcquireAsync(busy);
+            DeliveryId stale = DeliveryId.Parse(await DequeueAsync(busy))!.Value;
+            string delivery = await DequeueAsync(instances[1]);
+            RequestContext.Current = new("flooder", hasAccount) { Class = RequestClass.Ack };
+            Task flood = Task.WhenAll(Enumerable.Range(0, 200).Select(request => busy.Queues.AckAsync("q", StaleIds(request), default)));
+            await cluster.PassAsync(5 * s_roundTrip);
+
+            RequestContext.Current = new("other", hasAccount) { Class = RequestClass.Holder };
+            Assert.Equal(
+                2,
+                await CountRoundTripsAsync(cluster, () => busy.BulkLeases.RenewAsync([lease, $"l{0:D22}.ended"], null, default))
+            );
+            RequestContext.Current = new("other", hasAccount);
+            Assert.Equal(1, await CountRoundTripsAsync(cluster, () => ReadFullBatchAsync(busy)));
+            RequestContext.Current = new("other", hasAccount) { Class = RequestClass.Ack };
+            Assert.InRange(await CountRoundTripsAsync(cluster, () => busy.Queues.AckAsync("q", [delivery], default)), 2, 9);
+
+            Assert.False(flood.IsCompleted);
+            await flood;
+
+            string[] StaleIds(int request) =>
+                [.. Enumerable.Range(100 * request, 100).Select(number => (stale with { Secret = $"{number:x32}" }).ToLeaseId())];
+        });
+
+    [Theory]
+    [InlineData(190)]
+    [InlineData(600)]
+    public Task Readers_of_one_large_value_share_their_reads(int readers) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = (await StartAsync(cluster))[0];
+            RequestContext.Current = new("reader");
+
+            int taken = await CountRoundTripsAsync(cluster, () =>
+                Task.WhenAll(Enumerable.Range(0, readers).Select(_ => ReadLargeAsync(instance, 0)))
+            );
+
+            Assert.InRange(taken, 1, 2);
+        });
+
+    /// <summary>The readers of a value arrive one after the other, or each arrives after a reader of every other value.</summary>
+    [Theory]
+    [InlineData(500, 2, true)]
+    [InlineData(500, 2, false)]
+    [InlineData(40, 25, false)]
+    public Task Several_readers_for_each_of_many_large_values_delay_another_account_only_by_their_share(
+        int values,
+        int readers,
+        bool areAdjacent
+    ) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = (await StartAsync(cluster))[0];
+            RequestContext.Current = new("flooder");
+            Task flood = Task.WhenAll(
+                Enumerable
+                    .Range(0, values * readers)
+                    .Select(reader => ReadLargeAsync(instance, areAdjacent ? reader / readers : reader % values))
+            );
+            TimeSpan start = cluster.Now;
+
+            RequestContext.Current = new("other");
+            while (!flood.IsCompleted)
+            {
+                Assert.InRange(await CountRoundTripsAsync(cluster, () => ReadLargeAsync(instance, -1)), 1, 7);
+            }
+
+            // A batch holds at least 16 values, and no value is read once for each of its readers.
+            Assert.InRange((cluster.Now - start) / s_roundTrip, 1, (values / 16) + 8);
+            await flood;
+        });
+
+    [Fact]
+    public Task Reader_of_a_large_value_shares_no_read_that_was_sent_before_it_arrived() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = (await StartAsync(cluster))[0];
+            Task<NodeData?[]> earlier = ReadLargeAsync(instance, 0);
+            await cluster.PassAsync(0.6 * s_roundTrip);
+            await cluster.Observer.CreateAsync("/0");
+            Assert.False(earlier.IsCompleted);
+
+            Assert.NotNull((await ReadLargeAsync(instance, 0))[0]);
+            Assert.Null((await earlier)[0]);
+        });
+
+    [Fact]
+    public Task Reader_of_a_large_value_continues_if_the_reader_whose_read_it_shares_gives_up() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = (await StartAsync(cluster))[0];
+            await cluster.Observer.CreateAsync("/0");
+            RequestContext.Current = new("reader");
+            using var giveUp = new CancellationTokenSource();
+            Task backlog = Task.WhenAll(Enumerable.Range(1, 500).Select(number => ReadLargeAsync(instance, number)));
+            Task first = ReadLargeAsync(instance, 0, giveUp.Token);
+            Task<NodeData?[]> second = ReadLargeAsync(instance, 0);
+
+            await giveUp.CancelAsync();
+
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
+            Assert.NotNull((await second)[0]);
+            await backlog;
+        });
+
     /// <summary>Each name has a writer of its own, whose read runs outside the request.</summary>
     [Fact]
     public Task Flood_of_releases_with_distinct_names_delays_another_account_only_by_its_share() =>
@@ -135,7 +250,9 @@ public sealed class ReadIsolationTests
         {
             CoordinationInstance instance = (await StartAsync(cluster))[0];
             string lease = await AcquireAsync(instance);
-            Task backlog = Task.WhenAll(Enumerable.Range(0, 600).Select(number => AsHolderAsync("holder", () => ReadLargeAsync(number))));
+            Task backlog = Task.WhenAll(
+                Enumerable.Range(0, 600).Select(number => AsHolderAsync("holder", () => ReadLargeAsync(instance, number)))
+            );
 
             int taken = await CountRoundTripsAsync(cluster, () =>
                 AsHolderAsync("holder", () => instance.BulkLeases.RenewAsync([lease, $"l{0:D22}.ended"], null, default))
@@ -143,11 +260,6 @@ public sealed class ReadIsolationTests
 
             Assert.Equal(2, taken);
             await backlog;
-
-            Task ReadLargeAsync(int number) =>
-                instance
-                    .Get<BatchedReads>()
-                    .GetDataAsync(instance.Get<SessionManager>().Current, [$"/{number}"], latest: false, default, bytesEach: 256 * 1024);
         });
 
     [Fact]
@@ -228,6 +340,23 @@ public sealed class ReadIsolationTests
     {
         string[] paths = [.. Enumerable.Repeat("/missing", 256)];
         await instance.Get<BatchedReads>().GetDataAsync(instance.Get<SessionManager>().Current, paths, latest: false, cancellationToken);
+    }
+
+    private static Task<NodeData?[]> ReadLargeAsync(
+        CoordinationInstance instance,
+        int number,
+        CancellationToken cancellationToken = default
+    )
+    {
+        // As a `once` value with a large heap, it counts as 1/16 of a batch.
+        BatchedReads reads = instance.Get<BatchedReads>();
+        return reads.GetDataAsync(
+            instance.Get<SessionManager>().Current,
+            [$"/{number}"],
+            latest: true,
+            cancellationToken,
+            reads.MaxReplyBytes / 16
+        );
     }
 
     private static async Task<int> CountRoundTripsAsync(VirtualCluster cluster, Func<Task> request)
