@@ -11,7 +11,7 @@ namespace LockService.Api.Limits;
 /// <remarks>
 /// A request waits only after its body has arrived, so a slow client holds no slot. A holder's request keeps its slot until its response
 /// starts. Any other request keeps it only while it is in the thread pool's queue, because the <see cref="LoadSheddingFilter"/> bounds its
-/// work. The two kinds have separate slots, so a client's new work never delays its renewals here.
+/// work. New work, acks and the other requests of holders have separate slots, so neither of the first two delays a renewal here.
 /// </remarks>
 /// <param name="queueTime">How long a request may wait for its slot.</param>
 internal sealed class RequestBytesLimiter(TimeSpan queueTime)
@@ -30,7 +30,15 @@ internal sealed class RequestBytesLimiter(TimeSpan queueTime)
     /// <summary>A parsed body counts as this fraction of its size, so one client can have 4 MiB of values in progress.</summary>
     private const int ParsedBytesDivisor = 64;
 
+    /// <summary>
+    /// An ack is one write however many messages it has, so it counts as at most this many ids. A client then has about as many full acks in
+    /// progress as dequeues. With fewer, its acks would time out here; more would only lengthen the backlog of writes.
+    /// </summary>
+    private const int MaxIdsOfAck = 5;
+
     internal FairLimiter Holders { get; } = new(4 * BytesOfOneClient, BytesOfOneClient);
+
+    internal FairLimiter Acks { get; } = new(3 * BytesOfOneClient / 2, BytesOfOneClient);
 
     internal FairLimiter Unparsed { get; } = new(4 * BytesOfOneClient, BytesOfOneClient);
 
@@ -41,11 +49,13 @@ internal sealed class RequestBytesLimiter(TimeSpan queueTime)
         RequestContext request = RequestContext.Current;
         if (request.IsHolder)
         {
-            LimiterSlot held = Holders.Request(request.Client, (int)Math.Clamp(bodyBytes, MinHolderBytes, MaxBytes));
+            bool isAck = request.Class == RequestClass.Ack;
+            FairLimiter limiter = isAck ? Acks : Holders;
+            LimiterSlot held = limiter.Request(request.Client, (int)Math.Clamp(bodyBytes, MinHolderBytes, MaxBytes));
             held.HoldUntilResponse(context);
-            context.Features.Set(new HolderSlotFeature(held, bodyBytes));
+            context.Features.Set(new HolderSlotFeature(held, bodyBytes, MaxIds: isAck ? MaxIdsOfAck : int.MaxValue));
             bool isAdmitted = await WaitAndYieldAsync(held, context);
-            return isAdmitted ? null : Rejection.OfOverload(AdmissionLimit.HolderRequests);
+            return isAdmitted ? null : Rejection.OfOverload(isAck ? AdmissionLimit.AckRequests : AdmissionLimit.HolderRequests);
         }
 
         using LimiterSlot slot = Unparsed.Request(request.Client, (int)Math.Clamp(bodyBytes, MinUnparsedBytes, MaxBytes));
@@ -62,7 +72,7 @@ internal sealed class RequestBytesLimiter(TimeSpan queueTime)
     {
         if (context.Features.Get<HolderSlotFeature>() is { } holder)
         {
-            int weightOfIds = Math.Max(1, leaseIds) * MinHolderBytes;
+            int weightOfIds = Math.Clamp(leaseIds, 1, holder.MaxIds) * MinHolderBytes;
             holder.Slot.ReduceTo(Math.Max(weightOfIds, (int)(holder.BodyBytes / ParsedBytesDivisor)));
         }
     }
@@ -103,5 +113,5 @@ internal sealed class RequestBytesLimiter(TimeSpan queueTime)
         return true;
     }
 
-    private sealed record HolderSlotFeature(LimiterSlot Slot, long BodyBytes);
+    private sealed record HolderSlotFeature(LimiterSlot Slot, long BodyBytes, int MaxIds);
 }

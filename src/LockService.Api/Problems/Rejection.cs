@@ -47,9 +47,9 @@ internal static class Rejection
     /// <param name="cause">The problem to report instead, if the overload is only its symptom.</param>
     internal static ProblemResult OfOverload(AdmissionLimit limit, ProblemKind? cause = null)
     {
-        if (limit == AdmissionLimit.HolderRequests)
+        if (limit is AdmissionLimit.HolderRequests or AdmissionLimit.AckRequests)
         {
-            const string Detail = "Too many leases are already being renewed or released. The request was not applied.";
+            const string Detail = "Too many leases are already being renewed, released or acknowledged. The request was not applied.";
             return new(ProblemKind.StoreUnavailable, Detail) { Limit = limit };
         }
 

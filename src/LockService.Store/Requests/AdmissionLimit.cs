@@ -36,6 +36,9 @@ public enum AdmissionLimit
     /// <summary>The bytes of the renewals and releases in progress.</summary>
     HolderRequests,
 
+    /// <summary>The acks and nacks in progress.</summary>
+    AckRequests,
+
     /// <summary>The bytes of the other requests that wait for a thread to parse them.</summary>
     UnparsedRequests,
 

@@ -116,6 +116,12 @@ public sealed class AdmissionLimitTests : IAsyncDisposable
                 "store-unavailable",
                 503
             ),
+            AdmissionLimit.AckRequests => new(
+                [],
+                flooder => Occupy(Get<RequestBytesLimiter>().Acks, flooder).PostAsync("/v1/queues/q/ack", Invented),
+                "store-unavailable",
+                503
+            ),
             AdmissionLimit.UnparsedRequests => new(
                 [],
                 flooder => EnqueueAsync(Occupy(Get<RequestBytesLimiter>().Unparsed, flooder), bytes: 1),

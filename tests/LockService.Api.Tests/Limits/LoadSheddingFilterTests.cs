@@ -6,6 +6,7 @@ using LockService.Recipes;
 using LockService.Store.Commit;
 using LockService.Store.Requests;
 using LockService.Testing;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
@@ -58,6 +59,48 @@ public sealed class LoadSheddingFilterTests
 
         slots[0].Dispose();
         (await service.Caller.GetAsync("/v1/locks/report")).Expect(200);
+    }
+
+    [Theory]
+    [InlineData(9, 1)]
+    [InlineData(10, 2)]
+    [InlineData(100, 11)]
+    public async Task Enqueue_needs_one_slot_and_one_more_for_every_ten_messages(int messages, int needed)
+    {
+        await using InProcessService service = await StartAsync("", TimeSpan.Zero);
+        await service.ReadyAsync();
+        LimiterSlot[] slots = await OccupyAsync(service, LoadSheddingFilter.Slots - needed + 1);
+        string batch = $$"""{"messages":[{{string.Join(',', Enumerable.Repeat("""{"body":1}""", messages))}}]}""";
+
+        (await service.Caller.PostAsync("/v1/queues/jobs/enqueue", batch)).ExpectProblem(429, "overloaded");
+
+        slots[0].Dispose();
+        (await service.Caller.PostAsync("/v1/queues/jobs/enqueue", batch)).Expect(201);
+    }
+
+    [Fact]
+    public async Task Large_enqueues_that_wait_for_slots_do_not_delay_their_clients_other_requests()
+    {
+        await using InProcessService service = await StartAsync("", Timeout.InfiniteTimeSpan);
+        var filter = service.Services.GetRequiredService<LoadSheddingFilter>();
+        var store = new TaskCompletionSource<object?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        RequestContext.Current = new("producer");
+        Task[] enqueues = [.. Enumerable.Range(0, 180).Select(_ => ServeAsync(extraSlots: 10))];
+        int slotsOfEnqueues = filter.Limiter.Used;
+
+        Task[] others = [.. Enumerable.Range(0, 40).Select(_ => ServeAsync(extraSlots: 0))];
+
+        Assert.Equal(others.Length, filter.Limiter.Used - slotsOfEnqueues);
+        Assert.Equal(13 * 11, slotsOfEnqueues);
+        store.SetResult(null);
+        await Task.WhenAll([.. enqueues, .. others]);
+
+        Task ServeAsync(int extraSlots)
+        {
+            var context = new DefaultHttpContext();
+            context.SetEndpoint(new Endpoint(requestDelegate: null, new(new ExtraSlotsMetadata(_ => extraSlots)), displayName: null));
+            return filter.InvokeAsync(EndpointFilterInvocationContext.Create(context), _ => new(store.Task)).AsTask();
+        }
     }
 
     [Fact]

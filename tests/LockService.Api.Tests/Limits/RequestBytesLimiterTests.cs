@@ -48,6 +48,57 @@ public sealed class RequestBytesLimiterTests : IAsyncLifetime
         await Eventually.TrueAsync("all slots are free", () => _limiter.Holders.Used + _limiter.Unparsed.Used == 0);
     }
 
+    [Fact]
+    public async Task Acks_and_nacks_do_not_wait_for_their_clients_renewals_but_extensions_do()
+    {
+        using LimiterSlot renewals = await OccupyAsync(_limiter.Holders);
+
+        Task<Response> extension = _service.Caller.PostAsync("/v1/queues/q/extend", "{}");
+
+        await Eventually.TrueAsync("the extension waits", () => _limiter.Holders.Queued == 1);
+        foreach (string path in (string[])["/v1/queues/q/ack", "/v1/queues/q/nack"])
+        {
+            (await Eventually.CompletesAsync($"{path} is parsed", _service.Caller.PostAsync(path, "{}"))).Expect(400);
+        }
+
+        renewals.Dispose();
+        (await extension).Expect(400);
+    }
+
+    /// <summary>No response starts, so each request that is admitted keeps its slot like a request that waits for the store.</summary>
+    [Fact]
+    public async Task Full_acks_have_about_as_many_slots_as_dequeues_and_delay_no_batch_renewal_of_their_client()
+    {
+        const int bytesOfId = 70;
+        using var disconnect = new CancellationTokenSource();
+        int acks = 0;
+        Task flood = Task.WhenAll(Enumerable.Range(0, 400).Select(_ => AckAsync()));
+
+        Assert.True(await Eventually.CompletesAsync("the renewal is admitted", AdmitAsync(RequestClass.Holder, leaseIds: 50)));
+
+        await Eventually.TrueAsync("the acks are admitted", () => Volatile.Read(ref acks) >= 0.9 * LoadSheddingFilter.SlotsOfOneCaller);
+        await disconnect.CancelAsync();
+        await flood;
+        Assert.InRange(acks, 0, LoadSheddingFilter.SlotsOfOneCaller);
+
+        async Task AckAsync()
+        {
+            if (await AdmitAsync(RequestClass.Ack, leaseIds: 90))
+            {
+                Interlocked.Increment(ref acks);
+            }
+        }
+
+        async Task<bool> AdmitAsync(RequestClass requestClass, int leaseIds)
+        {
+            RequestContext.Current = new(Client) { Class = requestClass };
+            var context = new DefaultHttpContext { RequestAborted = disconnect.Token };
+            bool isAdmitted = await _limiter.AdmitAsync(context, leaseIds * bytesOfId) is null;
+            RequestBytesLimiter.OnParsed(context, leaseIds);
+            return isAdmitted;
+        }
+    }
+
     /// <summary>The request is only bound, so it keeps its slot like a request that waits for the store.</summary>
     [Fact]
     public async Task Published_value_takes_little_of_its_clients_share_once_it_is_parsed()
