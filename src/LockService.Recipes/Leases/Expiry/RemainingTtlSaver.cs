@@ -29,9 +29,7 @@ internal sealed class RemainingTtlSaver(
     string znode
 )
 {
-    /// <summary>
-    /// The maximum number of saved entries. Those with the most elapsed time are kept, so that a saved lease stays saved until it expires.
-    /// </summary>
+    /// <summary>The maximum number of saved entries. Those with the highest <see cref="SavedLeaseTime.Rank"/> are kept.</summary>
     private const int MaxEntries = 1_000;
 
     /// <summary>The limit on the encoded size of the entries, which fits a ZooKeeper whose <c>jute.maxbuffer</c> is 256 KiB.</summary>
@@ -47,7 +45,7 @@ internal sealed class RemainingTtlSaver(
     /// TTL, so a lease that was renewed more recently than that is not saved: its next renewal would invalidate the entry.
     /// </summary>
     internal Task AdoptAndSaveAsync(CancellationToken cancellationToken) =>
-        UpdateAsync(_ => expiryTable.Unrenewed(category, 1.0 / 3, MaxEntries), cancellationToken);
+        UpdateAsync(_ => expiryTable.Unrenewed(category, includesLive: false, MaxEntries), cancellationToken);
 
     /// <summary>Saves the remaining times of all tracked leases at shutdown.</summary>
     internal async Task SaveAtShutdownAsync()
@@ -111,14 +109,16 @@ internal sealed class RemainingTtlSaver(
     }
 
     /// <summary>
-    /// Adds this instance's times to the saved ones, which it must keep because it may not track their leases. Of two entries for a lease,
-    /// the later version wins, and then the shorter time.
+    /// Adds this instance's times to the saved ones, which it must keep because it may not track their leases. A saved time of a lease that
+    /// was renewed since is dropped. Of two entries for a lease, the later version wins, and then the shorter time.
     /// </summary>
     private SavedLeaseTime[] AddOwnTimes(SavedLeaseTime[] saved) =>
         [
             .. saved
-                .Concat(expiryTable.Unrenewed(category, 0, MaxEntries))
+                .Where(time => time.Version >= (expiryTable.VersionOf(time.Path) ?? 0))
+                .Concat(expiryTable.Unrenewed(category, includesLive: true, MaxEntries))
                 .GroupBy(time => time.Path, (_, times) => times.OrderByDescending(time => time.Version).ThenBy(time => time.LeftMs).First())
+                .OrderByDescending(time => time.Rank())
                 .Take(MaxEntries),
         ];
 

@@ -254,9 +254,9 @@ internal sealed class LeaseExpiryTable(
     /// <summary>The remaining time on which all instances roughly agree, never negative; null if the lease is not tracked.</summary>
     /// <remarks>
     /// <see cref="Remaining"/> counts from when this instance first saw the version, which can be almost a TTL after its write. The
-    /// instance that wrote the version expires the lease sooner, and this value estimates when. It must not decide anything: it rests on a
-    /// wall clock, and stays at zero while a lease outlives the instance that wrote it. The only instance of an embedded store
-    /// needs no estimate.
+    /// instance that wrote the version expires the lease sooner, and this value estimates when. It must not decide anything, because it
+    /// rests on a wall clock. A lease that outlives the estimate has probably lost its writer, so this instance's countdown applies again.
+    /// The only instance of an embedded store needs no estimate.
     /// </remarks>
     internal TimeSpan? RemainingForDisplay(string path)
     {
@@ -267,13 +267,13 @@ internal sealed class LeaseExpiryTable(
                 return null;
             }
 
+            long now = clock.GetTimestamp();
             long end = CountdownEnd(lease);
-            if (lease.EstimatedEnd is { } estimate && !options.IsSoleInstance)
+            if (lease.EstimatedEnd is { } estimate && !options.IsSoleInstance && AfterOutages(lease, estimate) > now)
             {
                 end = Math.Min(end, AfterOutages(lease, estimate));
             }
 
-            long now = clock.GetTimestamp();
             return clock.GetElapsedTime(now, Math.Max(now, end));
         }
     }
@@ -305,15 +305,15 @@ internal sealed class LeaseExpiryTable(
         }
     }
 
-    /// <summary>
-    /// Returns the remaining times of lock delays, and of leases whose holders seem to have stopped renewing, longest unrenewed first.
-    /// </summary>
+    /// <summary>Returns the remaining times of the leases with the highest <see cref="SavedLeaseTime.Rank"/>, in that order.</summary>
     /// <param name="category">The type of the leases.</param>
-    /// <param name="elapsedFraction">The fraction of its TTL that a lease must have gone without renewal.</param>
+    /// <param name="includesLive">
+    /// Whether to include the leases whose next renewal is not due yet. Lock delays and adopted times are always included.
+    /// </param>
     /// <param name="maxCount">The maximum number of results.</param>
-    internal SavedLeaseTime[] Unrenewed(ExpiryCategory category, double elapsedFraction, int maxCount)
+    internal SavedLeaseTime[] Unrenewed(ExpiryCategory category, bool includesLive, int maxCount)
     {
-        PriorityQueue<SavedLeaseTime, long> longest = new();
+        PriorityQueue<SavedLeaseTime, (bool, long)> longest = new();
         foreach (TrackedLease[] leases in Snapshot().Chunk(MaxVisited))
         {
             lock (_gate)
@@ -322,12 +322,12 @@ internal sealed class LeaseExpiryTable(
                 // the short time that remained before it, and an instance that adopts that entry would expire the lease early.
                 foreach (TrackedLease lease in leases.Where(lease => lease.Category == category && lease.Phase != TrackingPhase.Forgotten))
                 {
-                    TimeSpan left = LeftOf(lease);
-                    bool isUnrenewed = lease.Left is not null || lease.IsDelay || left < lease.Ttl * (1 - elapsedFraction);
-                    if (left > TimeSpan.Zero && isUnrenewed)
+                    long leftMs = (long)Math.Ceiling(LeftOf(lease).TotalMilliseconds);
+                    var time = new SavedLeaseTime(lease.Path, lease.Version, leftMs, (long)lease.Ttl.TotalMilliseconds);
+                    (bool IsAbandoned, long) rank = time.Rank();
+                    if (leftMs > 0 && (includesLive || rank.IsAbandoned || lease.Left is not null))
                     {
-                        long leftMs = (long)Math.Ceiling(left.TotalMilliseconds);
-                        longest.Enqueue(new SavedLeaseTime(lease.Path, lease.Version, leftMs), (lease.Ttl - left).Ticks);
+                        longest.Enqueue(time, rank);
                     }
 
                     if (longest.Count > maxCount)

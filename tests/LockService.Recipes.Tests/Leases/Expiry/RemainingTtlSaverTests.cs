@@ -211,4 +211,78 @@ public sealed class RemainingTtlSaverTests
             Assert.Equal(1_000, saved.Length);
             Assert.DoesNotContain(saved, time => time.Path is "/message" or "/expired");
         });
+
+    /// <summary>Only one instance tracks the dead holder's lease. Each also tracks 1,000 leases whose next renewal is not due yet.</summary>
+    [Theory]
+    [InlineData(true, 10)]
+    [InlineData(false, 10)]
+    [InlineData(true, 24 * 60)]
+    [InlineData(false, 24 * 60)]
+    public Task Live_leases_do_not_displace_a_dead_holders_whichever_instance_stops_first(bool stopsFirst, int liveTtlMinutes) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance tracking = cluster.StartWithoutSweeps();
+            await using CoordinationInstance other = cluster.StartWithoutSweeps();
+            var liveTtl = TimeSpan.FromMinutes(liveTtlMinutes);
+            CoordinationInstance[] instances = stopsFirst ? [tracking, other] : [other, tracking];
+            await tracking.Layout;
+            TrackLiveLeases(version: 0);
+            await cluster.PassAsync(TimeSpan.FromMinutes(1));
+            await TestInstances.GrantedAsync(tracking.Locks.AcquireAsync("report", s_held, default));
+            await cluster.PassAsync(s_held.Ttl * 0.4);
+            if (liveTtl == s_held.Ttl)
+            {
+                TrackLiveLeases(version: 1);
+            }
+
+            foreach (CoordinationInstance instance in instances)
+            {
+                await cluster.PassAsync(TimeSpan.FromSeconds(1));
+                await instance.Get<RemainingTtlSaver>().SaveAtShutdownAsync();
+            }
+
+            SavedLeaseTime[] saved = SavedLeaseTime.Parse(await cluster.Observer.GetDataAsync("/lockservice/lease-times"));
+            Assert.Equal(1_000, saved.Length);
+            Assert.Contains("/report/", saved[0].Path, StringComparison.Ordinal);
+
+            void TrackLiveLeases(int version)
+            {
+                foreach (CoordinationInstance instance in instances)
+                {
+                    for (int i = 0; i < 1_000; i++)
+                    {
+                        instance
+                            .Get<LeaseExpiryTable>()
+                            .TrackVersion($"/{instance.InstanceId}/{i}", version, liveTtl, ExpiryCategory.Resource);
+                    }
+                }
+            }
+        });
+
+    [Fact]
+    public Task Saved_time_of_a_lease_that_was_renewed_since_makes_room_for_another() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            await instance.Layout;
+            TrackLiveLeases(version: 0);
+            await cluster.PassAsync(s_held.Ttl / 2);
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("report", s_held, default));
+            await instance.Get<RemainingTtlSaver>().AdoptAndSaveAsync(default);
+            await cluster.PassAsync(TimeSpan.FromMinutes(1));
+            TrackLiveLeases(version: 1);
+
+            await instance.Get<RemainingTtlSaver>().SaveAtShutdownAsync();
+
+            SavedLeaseTime[] saved = SavedLeaseTime.Parse(await cluster.Observer.GetDataAsync("/lockservice/lease-times"));
+            Assert.Contains("/report/", saved[0].Path, StringComparison.Ordinal);
+
+            void TrackLiveLeases(int version)
+            {
+                for (int i = 0; i < 1_000; i++)
+                {
+                    instance.Get<LeaseExpiryTable>().TrackVersion($"/live/{i}", version, s_held.Ttl, ExpiryCategory.Resource);
+                }
+            }
+        });
 }

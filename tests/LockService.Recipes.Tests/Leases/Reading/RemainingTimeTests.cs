@@ -50,4 +50,24 @@ public sealed class RemainingTimeTests
 
             Assert.InRange(state.RemainingDelay!.Value.TotalSeconds, 19, 21);
         });
+
+    [Fact]
+    public Task Lease_that_outlives_its_killed_writer_shows_the_countdown_that_will_end_it() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await TestInstances.GrantedAsync(cluster.Start(network: network).Locks.AcquireAsync("l", s_options, default));
+            network.Refuse(TimeSpan.FromDays(1));
+            network.Cut();
+            await cluster.PassAsync(TimeSpan.FromSeconds(60));
+            CoordinationInstance survivor = cluster.Start();
+            await survivor.Locks.GetAsync("l", default);
+            await cluster.PassAsync(TimeSpan.FromSeconds(35));
+
+            TimeSpan shown = (await survivor.Locks.GetAsync("l", default)).Holders[0].Remaining!.Value;
+
+            TimeSpan shownAt = cluster.Now;
+            Assert.IsType<AcquireResult.Granted>(await survivor.Locks.AcquireAsync("l", s_options with { Wait = s_options.Ttl }, default));
+            Assert.InRange((cluster.Now - shownAt - shown).TotalSeconds, -1, 1);
+        });
 }
