@@ -44,9 +44,9 @@ public sealed class OutageHistoryTests
                 }
             }
 
-            // The jitter of the reconnects decides how long the outages last. Beyond them, the lease gets its TTL and at most 5 s to renew.
-            // Polling is accurate to 0.1 s for the expiry, and to 0.01 s for each outage.
-            Assert.InRange(unready.TotalSeconds, 5 * 0.3, double.MaxValue);
+            // Each of the 5 to 7 outages lasts 0.3 s, plus a pause of at most 0.32 s before the third reconnect. Beyond them, the lease gets
+            // its TTL and at most 5 s to renew. Polling is accurate to 0.1 s for the expiry, and to 0.01 s for each outage.
+            Assert.InRange(unready.TotalSeconds, 5 * 0.3, 7 * 0.65);
             Assert.InRange((cluster.Now - granted - unready).TotalSeconds, 20 - 0.1, 20 + 5 + 0.2);
         });
 
