@@ -13,9 +13,10 @@ internal sealed record BenchmarkOptions
         Usage: {Launcher} COMMAND [OPTION VALUE]...
 
         Commands:
-          all         The sections below, in about 40 minutes
+          all         The sections below, in about 45 minutes
           deployed    Three instances with idempotency keys and network delays, beside etcd and PostgreSQL
           libraries   The same lock cycles through each of the five client libraries, beside plain HTTP
+          holders     Renewals behind the shipped HAProxy, and beside another client's full batches of messages
           embedded    The default installation: one instance with the embedded store, beside one etcd member
           startup     The time from start to full speed, CPU and memory use, and an instance with a quarter of a CPU. Needs root
           surge       Whether holders keep their leases when 8,000 clients arrive at new instances, beside etcd
@@ -32,7 +33,7 @@ internal sealed record BenchmarkOptions
           --rounds N             deployed, libraries, embedded, startup: the number of rounds. failover: the trials with a frozen leader (3)
           --seconds S            deployed, libraries, embedded: the length of a round (2)
           --load-seconds S       startup: the time until full speed is measured, and under the CPU limit (60). surge: its length (30).
-                                 backlog: the time after the outage (40)
+                                 backlog: the time after the outage (40). holders: the length of a row (20)
         """;
 
     internal string? Page { get; init; }

@@ -23,6 +23,11 @@ internal static class Prerequisites
             return $"'{command}' builds the client libraries, but no {missing} is on the PATH. Run: tests/prerequisites.sh";
         }
 
+        if (command is "all" or "holders" && !IsOnPath("haproxy") && !File.Exists("/usr/sbin/haproxy"))
+        {
+            return $"'{command}' sends requests through HAProxy, but it is not installed. Run: tests/prerequisites.sh";
+        }
+
         return null;
     }
 

@@ -3,6 +3,7 @@ using LockService.Benchmarks.Backlog;
 using LockService.Benchmarks.Deployed;
 using LockService.Benchmarks.Embedded;
 using LockService.Benchmarks.Failover;
+using LockService.Benchmarks.Holders;
 using LockService.Benchmarks.Libraries;
 using LockService.Benchmarks.Observers;
 using LockService.Benchmarks.Servers;
@@ -24,14 +25,15 @@ try
     run = args.FirstOrDefault() switch
     {
         "all" or "startup" or "zookeeper" when options.Rows.Count > 0 => throw new ArgumentException(
-            "--rows needs deployed, libraries, embedded, surge, backlog or failover."
+            "--rows needs deployed, libraries, holders, embedded, surge, backlog or failover."
         ),
         "libraries" or "failover" or "zookeeper" when options.Against is not null => throw new ArgumentException(
-            "--against needs all, deployed, embedded, startup, surge or backlog."
+            "--against needs all, deployed, holders, embedded, startup, surge or backlog."
         ),
         "all" => () => RunAllAsync(options),
         "deployed" => OnNewEnsemble(new DeployedSection(options).RunAsync),
         "libraries" => OnNewEnsemble(new LibrariesSection(options, options.WarmUp).RunAsync),
+        "holders" => OnNewEnsemble(new HoldersSection(options).RunAsync),
         "embedded" => new EmbeddedSection(options).RunAsync,
         "startup" => OnNewEnsemble(ensemble => new StartupSection(options, ensemble).RunAsync(options.WarmUp)),
         "surge" => new SurgeSection(options).RunAsync,
@@ -66,6 +68,7 @@ static async Task RunAllAsync(BenchmarkOptions options)
         await new LibrariesSection(options, options.WarmUp / 2).RunAsync(ensemble);
         await new StartupSection(options, ensemble).RunAsync(warmUp: TimeSpan.FromSeconds(5));
         await new ZooKeeperClientsSection(options).RunAsync(ensemble);
+        await new HoldersSection(options).RunAsync(ensemble);
     }
 
     await new EmbeddedSection(options).RunAsync();

@@ -24,6 +24,8 @@ internal sealed class ServiceDeployment(string name, int? leaderPort) : Deployme
         [
             $"--LockService:Root={root}",
             Ensembles.LargeHeapSetting,
+            // Otherwise an instance rejects the requests that HAProxy forwards.
+            "--LockService:Anonymous=true",
             // Otherwise an instance learns the servers' own addresses, and may leave its delayed link for a direct one.
             "--LockService:ZooKeeperFollowReconfiguration=false",
         ];

@@ -17,27 +17,22 @@ internal sealed class Driver(Library library, Process process) : IAsyncDisposabl
         };
         var driver = new Driver(library, Process.Start(start)!);
         await driver.RunAsync($$"""{"do":"open","urls":["{{service.GetLeftPart(UriPartial.Authority)}}"]}""");
+        await driver.RunAsync($$"""{"do":"lock","name":"kept-{{library.Key}}","ttlMs":86400000}""");
         return driver;
     }
 
     /// <summary>Lets each of several concurrent callers acquire and release a lock once.</summary>
     /// <param name="name">The lock's name, in which <c>{i}</c> stands for the number of the caller if there are several.</param>
     /// <param name="callers">The number of callers.</param>
-    internal async Task CycleAsync(string name, int callers)
+    /// <returns>
+    /// The library's time. The driver's pipes, JSON and threads can take as long as a request, so this subtracts the time of a step that
+    /// only looks at a lease in memory.
+    /// </returns>
+    internal async Task<TimeSpan> CycleAsync(string name, int callers)
     {
-        string cycle = $$"""{"do":"lock","name":"{{name}}","waitMs":60000,"holdMs":0}""";
-        if (callers == 1)
-        {
-            await RunAsync(cycle);
-            return;
-        }
-
-        await RunAsync($$"""{"do":"spawn","id":"callers","count":{{callers}},"step":{{cycle}} }""");
-        JsonNode joined = await RunAsync("""{"do":"join","id":"callers"}""");
-        if ((int?)joined["outcomes"]!["ok"] != callers)
-        {
-            throw new InvalidOperationException($"Some lock cycles of the {library.Title} library failed: {joined.ToJsonString()}");
-        }
+        TimeSpan cycles = await TimeAsync($$"""{"do":"lock","name":"{{name}}","waitMs":60000,"holdMs":0}""", callers);
+        TimeSpan overhead = await TimeAsync($$"""{"do":"lease","name":"kept-{{library.Key}}"}""", callers);
+        return cycles - overhead;
     }
 
     public async ValueTask DisposeAsync()
@@ -45,6 +40,25 @@ internal sealed class Driver(Library library, Process process) : IAsyncDisposabl
         process.StandardInput.Close();
         await process.WaitForExitAsync();
         process.Dispose();
+    }
+
+    private async Task<TimeSpan> TimeAsync(string step, int callers)
+    {
+        long start = TimeProvider.System.GetTimestamp();
+        if (callers == 1)
+        {
+            await RunAsync(step);
+            return TimeProvider.System.GetElapsedTime(start);
+        }
+
+        await RunAsync($$"""{"do":"spawn","id":"callers","count":{{callers}},"step":{{step}} }""");
+        JsonNode joined = await RunAsync("""{"do":"join","id":"callers"}""");
+        if ((int?)joined["outcomes"]!["ok"] != callers)
+        {
+            throw new InvalidOperationException($"The {library.Title} library failed {step}: {joined.ToJsonString()}");
+        }
+
+        return TimeProvider.System.GetElapsedTime(start);
     }
 
     private async Task<JsonNode> RunAsync(string step)

@@ -43,8 +43,12 @@ internal sealed class LibrariesSection(BenchmarkOptions options, TimeSpan warmUp
             await Task.WhenAll(drivers.Select(driver => driver.DisposeAsync().AsTask()));
         }
 
-        Task CycleOverHttpAsync(int callers) =>
-            Task.WhenAll(Enumerable.Range(0, callers).Select(client => service.LockCycleAsync(client, resource: 0, static () => 0)));
+        async Task<TimeSpan> CycleOverHttpAsync(int callers)
+        {
+            long start = TimeProvider.System.GetTimestamp();
+            await Task.WhenAll(Enumerable.Range(0, callers).Select(client => service.LockCycleAsync(client, resource: 0, static () => 0)));
+            return TimeProvider.System.GetElapsedTime(start);
+        }
     }
 
     private async Task<Table> MeasureAsync(ServiceDeployment service, List<Row> rows)
@@ -86,27 +90,24 @@ internal sealed class LibrariesSection(BenchmarkOptions options, TimeSpan warmUp
         return [.. samples.Select(figures => figures.Order().ElementAt(rounds / 2))];
     }
 
-    private static async Task<double> CountRoundTripsAsync(Row row)
-    {
-        long start = TimeProvider.System.GetTimestamp();
-        await row.CycleAsync(1);
-        return TimeProvider.System.GetElapsedTime(start).TotalMilliseconds / RoundTripCounts.RoundTripMs;
-    }
+    private static async Task<double> CountRoundTripsAsync(Row row) =>
+        (await row.CycleAsync(1)).TotalMilliseconds / RoundTripCounts.RoundTripMs;
 
     private static async Task<double> CyclesPerSecondAsync(Row row, int callers, TimeSpan duration)
     {
         long start = TimeProvider.System.GetTimestamp();
         int cycles = 0;
+        TimeSpan spent = TimeSpan.Zero;
         do
         {
-            await row.CycleAsync(callers);
+            spent += await row.CycleAsync(callers);
             cycles += callers;
         } while (TimeProvider.System.GetElapsedTime(start) < duration);
 
-        return cycles / TimeProvider.System.GetElapsedTime(start).TotalSeconds;
+        return cycles / spent.TotalSeconds;
     }
 
     /// <param name="Title">The title in the table.</param>
-    /// <param name="CycleAsync">Lets the given number of concurrent callers each acquire and release the same lock once.</param>
-    private sealed record Row(string Title, Func<int, Task> CycleAsync);
+    /// <param name="CycleAsync">Lets that many concurrent callers each acquire and release the same lock once, and returns the time.</param>
+    private sealed record Row(string Title, Func<int, Task<TimeSpan>> CycleAsync);
 }

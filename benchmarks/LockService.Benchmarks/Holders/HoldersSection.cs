@@ -1,0 +1,43 @@
+using LockService.Benchmarks.Deployed;
+using LockService.Benchmarks.Reporting;
+using LockService.Benchmarks.Servers;
+using LockService.Testing;
+
+namespace LockService.Benchmarks.Holders;
+
+/// <summary>Measures what renewals cost other clients, and whether other clients' batches cost holders their leases.</summary>
+internal sealed class HoldersSection(BenchmarkOptions options)
+{
+    private static readonly Row[] s_rows =
+    [
+        new("haproxy", ProxiedRenewals.Head, (service, leader, duration) => new ProxiedRenewals(service, leader).MeasureAsync(duration)),
+        new("consumers", QueueBatches.Head, (service, _, duration) => QueueBatches.ConsumeAsync(service, duration)),
+        new("producers", QueueBatches.Head, (service, _, duration) => QueueBatches.ProduceAsync(service, duration)),
+    ];
+
+    private readonly IReadOnlyList<Row> _rows = options.Choose(s_rows, row => row.Key);
+
+    internal async Task RunAsync(ZooKeeperEnsemble ensemble)
+    {
+        List<(string[] Head, string[] Cells)> lines = [];
+        foreach (Row row in _rows)
+        {
+            foreach ((string build, string executable) in options.Builds)
+            {
+                ZooKeeperServer leader = await ensemble.LeaderAsync();
+                await using var service = new ServiceDeployment(build, leader.Port);
+                await service.StartAsync(executable, $"/holders-{lines.Count}");
+                lines.Add((row.Head, await row.MeasureAsync(service, leader, options.LoadTime ?? TimeSpan.FromSeconds(20))));
+                await Console.Error.WriteLineAsync(string.Join(" | ", lines[^1].Cells));
+            }
+        }
+
+        Table[] tables = [.. lines.GroupBy(line => line.Head, line => line.Cells, (head, cells) => new Table(head, [.. cells]))];
+        Report.Write(options, "holders", await ensemble.DescribeAsync(), tables);
+    }
+
+    /// <param name="Key">The name for the <c>--rows</c> option.</param>
+    /// <param name="Head">The head of the row's table, which rows can share.</param>
+    /// <param name="MeasureAsync">Returns the cells, given new instances, ZooKeeper's leader and the length of the measurement.</param>
+    private sealed record Row(string Key, string[] Head, Func<ServiceDeployment, ZooKeeperServer, TimeSpan, Task<string[]>> MeasureAsync);
+}
