@@ -75,6 +75,23 @@ func TestReorderedRenewalDoesNotShortenLease(t *testing.T) {
 	}
 }
 
+func TestSuccessfulRenewalCausesNoScanUnlessTheNextOneIsDueEarlier(t *testing.T) {
+	lease := leaseWith(time.Hour, time.Hour)
+	r := newRenewer(1, nil)
+	r.due[lease] = schedule{at: now() + time.Minute}
+	r.sendDue()
+
+	r.apply([]*Lease{lease}, now(), expiries{lease.ID(): now() + time.Hour})
+	if len(r.changed) > 0 {
+		t.Error("The response has woken the renewer.")
+	}
+	sentAt := now() - time.Hour
+	r.apply([]*Lease{lease}, sentAt, expiries{lease.ID(): sentAt + time.Hour})
+	if len(r.changed) == 0 {
+		t.Error("The renewer sleeps although a renewal is due.")
+	}
+}
+
 // clientOf returns a client of a server that grants every request, after passing its path and body to record.
 func clientOf(t *testing.T, record func(path, body string)) *Client {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -152,12 +152,17 @@ func (l *Lease) run(ctx context.Context, work func(context.Context, *Lease) erro
 // timeUntilLoss is positive while the lease must be renewed. That includes a shutdown: the work has been asked to stop, but the next holder
 // must not start before it has.
 func (l *Lease) timeUntilLoss() time.Duration {
+	return l.lossAt() - now()
+}
+
+// lossAt returns 0 for a lease that needs no more renewals.
+func (l *Lease) lossAt() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.isReleased || errors.Is(l.cause, ErrLeaseLost) || errors.Is(l.cause, ErrReleased) {
 		return 0
 	}
-	return l.expiry - now() - l.ttl/5
+	return l.expiry - l.ttl/5
 }
 
 // end cancels the lease's contexts, and returns why the lease ended. The first cause wins.

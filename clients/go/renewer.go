@@ -9,6 +9,9 @@ import (
 // maxCheckInterval bounds how long a loss or a due renewal goes unnoticed after a system suspend, during which timers do not run.
 const maxCheckInterval = time.Second
 
+// idleScanPerLease spaces out the scans for which no renewal is due. They only drop the leases that have ended in another way.
+const idleScanPerLease = 100 * time.Microsecond
+
 // expiries maps the id of each renewed lease to its new expiry. Missing leases are lost.
 type expiries = map[string]time.Duration
 
@@ -24,8 +27,10 @@ type renewer struct {
 	whileActive func(context.Context)
 	changed     chan struct{}
 
-	mu        sync.Mutex
-	due       map[*Lease]schedule
+	mu  sync.Mutex
+	due map[*Lease]schedule
+	// scanAt is when all leases are visited next. A scan for each new lease or response would take quadratic time.
+	scanAt    time.Duration
 	isRunning bool
 }
 
@@ -50,10 +55,7 @@ func (r *renewer) add(lease *Lease) {
 		r.isRunning = true
 		go r.run()
 	}
-	// Each check visits all leases, so a check for each new lease would make a burst of acquisitions quadratic.
-	if r.due[lease].at < now()+maxCheckInterval {
-		r.wake()
-	}
+	r.scanBy(r.due[lease].at)
 }
 
 func (r *renewer) remove(lease *Lease) {
@@ -61,7 +63,7 @@ func (r *renewer) remove(lease *Lease) {
 	defer r.mu.Unlock()
 	delete(r.due, lease)
 	if len(r.due) == 0 {
-		r.wake()
+		r.scanBy(0)
 	}
 }
 
@@ -84,12 +86,17 @@ func (r *renewer) renewNow(token int64) {
 		if token == 0 || lease.FencingToken() == token {
 			due.isUrgent = true
 			r.due[lease] = due
+			r.scanBy(0)
 		}
 	}
-	r.wake()
 }
 
-func (r *renewer) wake() {
+// scanBy moves the next scan forward, unless it is early enough. The caller holds mu.
+func (r *renewer) scanBy(at time.Duration) {
+	if at >= r.scanAt {
+		return
+	}
+	r.scanAt = at
 	select {
 	case r.changed <- struct{}{}:
 	default:
@@ -117,13 +124,19 @@ func (r *renewer) sendDue() time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	current, isAnyDue := now(), false
+	if current < r.scanAt {
+		return shorter(r.scanAt-current, maxCheckInterval)
+	}
+	scanAt := current + longer(maxCheckInterval, time.Duration(len(r.due))*idleScanPerLease)
 	var dueSoon []*Lease
 	for lease, due := range r.due {
-		if lease.timeUntilLoss() <= 0 {
+		lossAt := lease.lossAt()
+		if lossAt <= current {
 			_ = lease.end(ErrLeaseLost)
 			delete(r.due, lease)
 			continue
 		}
+		scanAt = shorter(scanAt, lossAt)
 		isAnyDue = isAnyDue || due.isUrgent || due.at <= current
 		// Include the leases that are due soon, so that they share one request from now on.
 		if due.isUrgent || due.at-current <= lease.ttl/6 {
@@ -149,11 +162,11 @@ func (r *renewer) sendDue() time.Duration {
 			go r.send(batch, resendAt)
 		}
 	}
-	delay := maxCheckInterval
-	for lease, due := range r.due {
-		delay = shorter(delay, shorter(due.at-current, lease.timeUntilLoss()))
+	for _, due := range r.due {
+		scanAt = shorter(scanAt, due.at)
 	}
-	return longer(delay, 1)
+	r.scanAt = scanAt
+	return longer(shorter(scanAt-now(), maxCheckInterval), 1)
 }
 
 func (r *renewer) send(leases []*Lease, resendAt time.Duration) {
@@ -180,11 +193,12 @@ func (r *renewer) apply(leases []*Lease, sentAt time.Duration, renewed expiries)
 		if expiry, ok := renewed[lease.ID()]; ok {
 			lease.extend(expiry)
 			r.due[lease] = schedule{at: sentAt + (expiry-sentAt)/3, isUrgent: due.isUrgent}
+			r.scanBy(r.due[lease].at)
 		} else {
 			lease.renewalRejected()
+			r.scanBy(0)
 		}
 	}
-	r.wake()
 }
 
 func batches[T any](items []T, size int) [][]T {

@@ -136,3 +136,12 @@ def test_success_of_an_earlier_renewal_does_not_cancel_an_extra_one() -> None:
         renewer.renew_now(1)
         lease.extend(now(), 3600)
     assert lease.lost.wait(TIMEOUT)
+
+
+def test_successful_renewal_causes_no_scan_of_all_leases() -> None:
+    lease = LeaseState("id", 1, ttl=3600, expires_at=now() + 3000)
+    renewer = Renewer(mock.Mock(return_value={"id": 3600}), 10)
+    with mock.patch.object(renewer._changed, "notify") as notify:
+        renewer._send([lease], resend_at=now() + 300)
+    assert lease.remaining > 3000
+    notify.assert_not_called()

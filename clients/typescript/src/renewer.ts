@@ -43,18 +43,14 @@ export class Renewer {
   add(lease: Lease): void {
     const dueAt = now() + lease.remainingMs - (lease.ttlMs * 2) / 3;
     this.#dueTimes.set(lease, dueAt);
-    // Scheduling visits every lease, which would make a burst of acquires take quadratic time.
-    if (dueAt < this.#wakesAt || this.#wakesAt < now()) {
-      this.#schedule();
-    }
-
+    this.#scheduleBy(dueAt);
     this.onChange?.();
   }
 
   remove(lease: Lease): void {
     this.#dueTimes.delete(lease);
     if (this.size === 0) {
-      this.#schedule();
+      this.#schedule(Infinity);
     }
 
     this.onChange?.();
@@ -79,10 +75,9 @@ export class Renewer {
         lease.extend(sentAt + ttlMs);
         this.#dueTimes.set(lease, sentAt + ttlMs / 3);
         this.#unconfirmed.delete(lease);
+        this.#scheduleBy(sentAt + ttlMs / 3);
       }
     }
-
-    this.#schedule();
   }
 
   #sendDue(isUrgent: (lease: Lease) => boolean = () => false): void {
@@ -109,7 +104,7 @@ export class Renewer {
       }
     }
 
-    this.#schedule();
+    this.#schedule([...this.#dueTimes.values()].reduce((a, b) => Math.min(a, b), Infinity));
   }
 
   async #send(leases: Lease[], time: number): Promise<void> {
@@ -122,9 +117,17 @@ export class Renewer {
     }
   }
 
-  #schedule(): void {
+  /** Finding the earliest due time for each new lease or response would take quadratic time. */
+  #scheduleBy(dueAt: number): void {
+    // After a system suspend, the timer is late.
+    if (dueAt < this.#wakesAt || this.#wakesAt < now()) {
+      this.#schedule(Math.min(dueAt, this.#wakesAt));
+    }
+  }
+
+  #schedule(wakesAt: number): void {
     clearTimeout(this.#timer);
-    this.#wakesAt = [...this.#dueTimes.values()].reduce((a, b) => Math.min(a, b), Infinity);
+    this.#wakesAt = wakesAt;
     if (this.size > 0) {
       this.#timer = setTimeout(() => inBackground(() => this.#sendDue()), Math.max(1, this.#wakesAt - now()));
       // A held lease has its own timer, which keeps the process alive. Work that never ends after `stopWork` must not do that.

@@ -18,6 +18,8 @@ from .state import MAX_SLEEP, LeaseState
 _log = logging.getLogger("lockservice")
 
 _DELAY_AFTER_ERROR = 0.1
+_IDLE_SCAN_PER_LEASE = 0.0001
+"""Spaces out the scans for which no renewal is due. They only drop the leases that have ended in another way."""
 
 Renew = Callable[[Sequence[str], float], Mapping[str, float]]
 """Sends one renewal request. The arguments are the lease ids and the time by which it is resent.
@@ -42,7 +44,8 @@ class Renewer:
         self._changed = threading.Condition()
         self._leases: set[LeaseState] = set()
         self._is_running = False
-        self._wakes_at = 0.0
+        self._scan_at = 0.0
+        """When all leases are visited next. A scan for each new lease or response would take quadratic time."""
 
     @property
     def leases(self) -> list[LeaseState]:
@@ -56,8 +59,7 @@ class Renewer:
                 self._is_running = True
             lease.is_in_use = True
             self._leases.add(lease)
-            if lease.renew_at < self._wakes_at:
-                self._changed.notify()
+            self._scan_by(lease.renew_at)
 
     def remove(self, lease: LeaseState) -> None:
         with when_free(self._changed):
@@ -72,6 +74,11 @@ class Renewer:
             for lease in self._leases:
                 if fencing_token in (None, lease.fencing_token):
                     lease.is_urgent = True
+                    self._scan_by(0)
+
+    def _scan_by(self, moment: float) -> None:
+        if moment < self._scan_at:
+            self._scan_at = moment
             self._changed.notify()
 
     def _run(self) -> None:
@@ -81,17 +88,13 @@ class Renewer:
         while True:
             try:
                 with self._changed:
-                    if not self._drop_lost():
+                    if now() >= self._scan_at and not self._scan():
                         self._is_running = False
                         break
-                    self._renew_due()
                     if watch and now() >= watch_at:
                         start_thread("watch", idle.applied()(watch))
                         watch = None
-                    delay = min(min(lease.renew_at - now(), lease.time_until_lost()) for lease in self._leases)
-                    delay = min(max(delay, 0.001), MAX_SLEEP)
-                    self._wakes_at = now() + delay
-                    self._changed.wait(delay)
+                    self._changed.wait(min(max(self._scan_at - now(), 0.001), MAX_SLEEP))
             except Exception:
                 # For example, memory or threads ran out. This thread must go on, because it also reports the losses.
                 with contextlib.suppress(Exception):
@@ -99,13 +102,18 @@ class Renewer:
                 time.sleep(_DELAY_AFTER_ERROR)
         idle.cancel()
 
-    def _drop_lost(self) -> bool:
-        """Returns whether any leases remain."""
+    def _scan(self) -> bool:
+        """Drops the leases that have ended, and renews those that are due. Returns whether any leases remain."""
         for lease in [lease for lease in self._leases if not lease.needs_renewal]:
             self._leases.discard(lease)
             if not lease.is_released:
                 lease.log_loss()
-        return bool(self._leases)
+        if not self._leases:
+            return False
+        self._renew_due()
+        idle_scan_at = now() + max(MAX_SLEEP, len(self._leases) * _IDLE_SCAN_PER_LEASE)
+        self._scan_at = min(idle_scan_at, *(min(lease.renew_at, lease.lost_at) for lease in self._leases))
+        return True
 
     def _renew_due(self) -> None:
         current = now()
@@ -137,5 +145,6 @@ class Renewer:
                 unexpected = not isinstance(error, ServiceError)
                 _log.warning("Renewing %d leases failed, retrying: %s", len(batch), error, exc_info=unexpected)
         finally:
+            next_at = min(lease.renew_at if lease.is_held else 0 for lease in batch)
             with self._changed:
-                self._changed.notify()
+                self._scan_by(next_at)

@@ -120,6 +120,10 @@ class LeaseState:
         return self._expires_at - now()
 
     @property
+    def lost_at(self) -> float:
+        return self._expires_at - self.ttl / 5
+
+    @property
     def is_held(self) -> bool:
         return not self.is_released and not self.lost.is_set()
 
@@ -163,7 +167,7 @@ class LeaseState:
     def time_until_lost(self) -> float:
         if self.is_released:
             return math.inf
-        return 0 if self.is_inherited else self.remaining - self.ttl / 5
+        return 0 if self.is_inherited else self.lost_at - now()
 
     def check(self) -> None:
         if self.is_inherited:

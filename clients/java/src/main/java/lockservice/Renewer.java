@@ -1,5 +1,6 @@
 package lockservice;
 
+import static java.util.concurrent.TimeUnit.MICROSECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
@@ -7,7 +8,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.function.Predicate;
 import org.jetbrains.annotations.Nullable;
@@ -24,6 +24,9 @@ import org.jetbrains.annotations.Nullable;
 final class Renewer {
     /** Bounds how long a loss goes unnoticed after a system suspend, during which timers do not run. */
     private static final long MAX_SLEEP = SECONDS.toNanos(1);
+
+    /** Spaces out the scans for which no renewal is due. They only drop the leases that have ended in another way. */
+    private static final long IDLE_SCAN_PER_LEASE = MICROSECONDS.toNanos(100);
 
     private static final long DELAY_AFTER_ERROR_MS = 100;
 
@@ -59,8 +62,10 @@ final class Renewer {
     private final @Nullable Runnable whileActive;
     private final Map<LeaseState, Entry> entries = new LinkedHashMap<>();
     private boolean isRunning;
-    private long wakeAt;
     private @Nullable Future<?> companion;
+
+    /** When all leases are visited next. A scan for each new lease or response would take quadratic time. */
+    private long scanAt;
 
     /** {@code whileActive} runs in its own thread while there are leases, and is then interrupted. It is restarted if it ends. */
     Renewer(Sender sender, int batchSize, @Nullable Runnable whileActive) {
@@ -74,9 +79,8 @@ final class Renewer {
         if (!isRunning) {
             Threads.daemon("renewer", this::run).start();
             isRunning = true;
-        } else if (lease.renewalDueAt() < wakeAt) {
-            notifyAll();
         }
+        scanBy(lease.renewalDueAt());
         entries.put(lease, new Entry(isAutomatic));
     }
 
@@ -89,9 +93,9 @@ final class Renewer {
         entries.forEach((lease, entry) -> {
             if (matches.test(lease)) {
                 entry.isUrgent = true;
+                scanBy(0);
             }
         });
-        notifyAll();
     }
 
     static <T> List<List<T>> batches(List<T> items, int size) {
@@ -120,7 +124,19 @@ final class Renewer {
         }
     }
 
+    private void scanBy(long time) {
+        if (time < scanAt) {
+            scanAt = time;
+            notifyAll();
+        }
+    }
+
     private void step() throws InterruptedException {
+        long delay = scanAt - Clock.now();
+        if (delay > 0) {
+            NANOSECONDS.timedWait(this, Math.min(delay, MAX_SLEEP));
+            return;
+        }
         entries.keySet().removeIf(lease -> !lease.needsRenewal());
         if (entries.isEmpty()) {
             if (companion != null) {
@@ -133,9 +149,10 @@ final class Renewer {
         if (whileActive != null && (companion == null || companion.isDone())) {
             companion = Threads.POOL.submit(whileActive);
         }
-        wakeAt = Clock.now() + MAX_SLEEP;
-        entries.forEach((lease, entry) -> wakeAt = Math.min(wakeAt, Math.min(entry.dueAt(lease), lease.lossAt())));
-        NANOSECONDS.timedWait(this, Math.max(1, wakeAt - Clock.now()));
+        scanAt = Clock.now() + Math.max(MAX_SLEEP, entries.size() * IDLE_SCAN_PER_LEASE);
+        entries.forEach((lease, entry) -> scanAt = Math.min(scanAt, Math.min(entry.dueAt(lease), lease.lossAt())));
+        // Even an overdue scan waits, so that other threads get the monitor.
+        NANOSECONDS.timedWait(this, 1);
     }
 
     private void sendDue() {
@@ -166,15 +183,18 @@ final class Renewer {
     private void send(List<LeaseState> batch, long resendAt) {
         try {
             sender.renew(batch, resendAt);
-            synchronized (this) {
-                batch.stream().map(entries::get).filter(Objects::nonNull).forEach(entry -> entry.needsResend = false);
-            }
+            confirm(batch);
         } catch (Throwable e) {
             // The next attempt is already scheduled. If none succeeds, the holder is notified of the loss.
             batch.forEach(lease -> lease.renewalFailed(e));
-        } finally {
-            synchronized (this) {
-                notifyAll();
+        }
+    }
+
+    private synchronized void confirm(List<LeaseState> batch) {
+        for (LeaseState lease : batch) {
+            Entry entry = entries.get(lease);
+            if (entry != null) {
+                entry.needsResend = false;
             }
         }
     }
