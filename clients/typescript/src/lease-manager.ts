@@ -173,7 +173,7 @@ export class LeaseManager implements LeaseOperations {
     } finally {
       for (const lease of leases) {
         lease.endPendingRelease();
-        if (!lease.needsRenewal) {
+        if (!lease.needsRenewal(now())) {
           this.#renewer.remove(lease);
         }
       }

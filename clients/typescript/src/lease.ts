@@ -97,11 +97,7 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
 
   /** False once the lease has been lost or released. */
   get isHeld(): boolean {
-    if (this.#state === "held" && this.remainingMs <= this.marginMs) {
-      this.confirmLost();
-    }
-
-    return this.#state === "held";
+    return this.#state === "held" && this.#isHeldAt(checkedNow());
   }
 
   /** The minimum time until the service expires the lease, if no further renewal succeeds. */
@@ -178,9 +174,9 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
     return this.#state === "released";
   }
 
-  /** @internal */
-  get needsRenewal(): boolean {
-    return this.isHeld || (this.#isStopping && this.remainingMs > 0);
+  /** Takes the time, because `checkedNow` is too slow to call for each of many leases. @internal */
+  needsRenewal(time: number): boolean {
+    return this.#isHeldAt(time) || (this.#isStopping && this.#expiresAt > time);
   }
 
   /** Reports the lease as lost, but lets renewals continue, so that no other holder starts beside the work. @internal */
@@ -196,10 +192,9 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
   }
 
   /** Records a renewal. No renewal shortens a lease, so the order of the responses does not matter. @internal */
-  extend(expiresAt: number): void {
-    if (this.needsRenewal) {
+  extend(expiresAt: number, time: number): void {
+    if (this.needsRenewal(time)) {
       this.#expiresAt = Math.max(this.#expiresAt, expiresAt);
-      this.#scheduleExpiry();
     }
   }
 
@@ -297,10 +292,19 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
     return this.#endError;
   }
 
+  #isHeldAt(time: number): boolean {
+    if (this.#state === "held" && this.#expiresAt - time <= this.marginMs) {
+      this.confirmLost();
+    }
+
+    return this.#state === "held";
+  }
+
+  /** A renewal leaves the timer alone, which then finds a later deadline. */
   #scheduleExpiry(): void {
-    clearTimeout(this.#timer);
-    if (this.isHeld) {
-      this.#timer = setTimeout(() => this.#scheduleExpiry(), Math.min(Math.max(1, this.remainingMs - this.marginMs), MAX_TIMER_MS));
+    const time = now();
+    if (this.#isHeldAt(time)) {
+      this.#timer = setTimeout(() => this.#scheduleExpiry(), Math.min(Math.max(1, this.#expiresAt - time - this.marginMs), MAX_TIMER_MS));
     }
   }
 }

@@ -1,4 +1,4 @@
-import { now } from "./clock.js";
+import { checkedNow, now } from "./clock.js";
 import { inBackground } from "./environment.js";
 import type { Lease } from "./lease.js";
 
@@ -63,16 +63,17 @@ export class Renewer {
 
   /** Records the result of a renewal request for these leases. */
   apply(leases: Lease[], { sentAt, ttls }: Renewal): void {
+    const time = checkedNow();
     // A lease that was released while the request was in flight is no longer in the map.
     for (const lease of leases.filter((lease) => this.#dueTimes.has(lease))) {
       const ttlMs = ttls.get(lease.leaseId);
       if (ttlMs === undefined) {
         lease.renewalRejected();
-        if (!lease.needsRenewal) {
+        if (!lease.needsRenewal(time)) {
           this.remove(lease);
         }
       } else {
-        lease.extend(sentAt + ttlMs);
+        lease.extend(sentAt + ttlMs, time);
         this.#dueTimes.set(lease, sentAt + ttlMs / 3);
         this.#unconfirmed.delete(lease);
         this.#scheduleBy(sentAt + ttlMs / 3);
@@ -81,11 +82,11 @@ export class Renewer {
   }
 
   #sendDue(isUrgent: (lease: Lease) => boolean = () => false): void {
-    for (const lease of this.leases.filter((lease) => !lease.needsRenewal)) {
+    const time = checkedNow();
+    for (const lease of this.leases.filter((lease) => !lease.needsRenewal(time))) {
       this.remove(lease);
     }
 
-    const time = now();
     const entries = [...this.#dueTimes];
     if (entries.some(([lease, dueAt]) => isUrgent(lease) || dueAt <= time)) {
       // Include the leases that are due soon, so that they share one request from now on.
