@@ -158,8 +158,9 @@ def lease_request(path: str, body: object, wait: float) -> Request:
 def path_segment(name: str) -> str:
     if not isinstance(name, str):
         raise TypeError(f"A name must be a string, but is {name!r}.")
-    if name in ("", ".", ".."):
-        raise ValueError(f"{name!r} is not a valid name.")
+    # URL normalization would change the first three. The web server rejects the others without problem details.
+    if name in ("", ".", "..") or "\0" in name or len(name) > 1000:
+        raise ValueError(f"{name[:200]!r} is not a valid name.")
     return quote(name, safe="")
 
 
