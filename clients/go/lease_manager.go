@@ -11,6 +11,7 @@ import (
 
 const (
 	maxLeasesPerRequest = 1000
+	maxNamesInWarning   = 10
 	// Wait this long before opening the revocation stream, so that short-lived leases never pay for it.
 	revocationStreamDelay = time.Second
 	// rejectedStreamDelay is how long to wait before trying again after the service rejected the revocation stream.
@@ -238,13 +239,23 @@ func (m *leaseManager) inBackground(cleanup func()) {
 // under them. The requester is already closed, so an acquisition that adds its lease too late for this function releases that lease itself.
 func (m *leaseManager) close() {
 	time.AfterFunc(cleanupTimeout, m.withdrawals.abort)
+	var handles []string
 	for _, lease := range m.renewer.leases() {
-		if lease.Check() == nil {
+		isHeld := lease.Check() == nil
+		if isHeld {
 			_ = lease.end(ErrClosed)
 		}
 		if !lease.hasWork.Load() {
 			m.renewer.remove(lease)
+			if isHeld {
+				handles = append(handles, routedResource(lease.route))
+			}
 		}
+	}
+	if len(handles) > 0 {
+		const format = "lockservice: the client was closed with %d unreleased lease(s), on %s; " +
+			"each blocks other clients until it is released or its TTL ends"
+		m.requester.logger.Printf(format, len(handles), strings.Join(batches(handles, maxNamesInWarning)[0], ", "))
 	}
 	if !isInside(callWork) {
 		ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)

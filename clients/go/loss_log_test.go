@@ -28,7 +28,7 @@ func TestGrantThatIsTooOldOnArrivalIsNotLoggedAsLost(t *testing.T) {
 		}
 		return http.StatusOK, grant
 	})
-	must(c.Lock("n").Acquire(ctx))(t)
+	expectError(t, must(c.Lock("n").Acquire(ctx))(t).Release(), nil)
 	expectEmptyLog(t, c, log)
 }
 

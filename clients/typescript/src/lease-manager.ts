@@ -11,6 +11,7 @@ import { resourceOf } from "./routing.js";
 import { complete, RunningWork } from "./work.js";
 
 const MAX_LEASES_PER_REQUEST = 1000;
+const MAX_NAMES_IN_WARNING = 10;
 const DEFAULT_TTL_MS = 30_000;
 const WAIT_WARNING_MS = 10_000;
 const WAIT_WARNING_INTERVAL_MS = 60_000;
@@ -217,6 +218,7 @@ export class LeaseManager implements LeaseOperations {
    * because the application may still be working under them.
    */
   async close(): Promise<void> {
+    this.#warnOfHandles(this.#renewer.leases.filter((lease) => lease.isHeld && !this.work.find(lease.leaseId)));
     for (const lease of this.#renewer.leases) {
       lease.stopWork();
       if (!this.work.find(lease.leaseId)) {
@@ -275,6 +277,16 @@ export class LeaseManager implements LeaseOperations {
       if (now() > waitEnd + this.#requester.retryTimeoutMs) {
         throw toError(clientProblem("unreachable", "Every lease had almost expired when its response arrived. Use a longer ttlMs."));
       }
+    }
+  }
+
+  #warnOfHandles(leases: Lease[]): void {
+    if (leases.length > 0) {
+      const names = leases.slice(0, MAX_NAMES_IN_WARNING).map((lease) => resourceOf(this.#routes.get(lease)!));
+      this.#requester.warn(
+        `the client was closed with ${leases.length} unreleased lease(s), on ${names.join(", ")}. ` +
+          "Each blocks other clients until it is released or its TTL ends.",
+      );
     }
   }
 

@@ -25,6 +25,7 @@ _log = logging.getLogger("lockservice")
 
 _MAX_LEASES_PER_REQUEST = 1000
 MAX_MESSAGES_PER_REQUEST = 100
+_MAX_NAMES_IN_WARNING = 10
 _MAX_CLEANUP_THREADS = 32
 _MAX_UNDO_DELAY = 110.0
 """The service keeps an idempotency key for two minutes, so a later undo could not find its lease."""
@@ -194,20 +195,28 @@ class LeaseManager:
             self.is_closed = True
             self._drops_undos_at = now() + _UNDO_TIMEOUT
             work = self._work.copy()
+            handles = [lease.name for lease in self._renewer.leases if lease not in work and lease.is_held]
             for lease in {*self._renewer.leases, *work}:
                 lease.stop_work()
                 if lease not in work:
                     self._renewer.remove(lease)
             try:
                 # Not on the pool: a signal handler may have interrupted a release that holds the pool's lock.
-                start_thread("close", self._close, daemon=False)
+                start_thread("close", self._close, handles, daemon=False)
             except RuntimeError:  # The interpreter is exiting.
-                run_detached(self._close)
+                run_detached(lambda: self._close(handles))
         return None if caller in self._work.copy().values() else self._closing
 
-    def _close(self) -> None:
+    def _close(self, handles: list[str]) -> None:
         give_up_at = now() + _CLOSE_TIMEOUT
         try:
+            if handles:
+                _log.warning(
+                    "The client was closed with %d unreleased lease(s), on %s. "
+                    "Each blocks other clients until it is released or its TTL ends.",
+                    len(handles),
+                    ", ".join(handles[:_MAX_NAMES_IN_WARNING]),
+                )
             # Polling needs no lock, which a signal handler or a forked child could find held.
             while self._work and now() < give_up_at:
                 time.sleep(_CLOSE_POLL_INTERVAL)

@@ -19,6 +19,7 @@ import org.jetbrains.annotations.Nullable;
 /** Acquires, renews and releases the leases of one client. Thread-safe. */
 final class Leases {
     private static final int MAX_LEASES_PER_REQUEST = 1000;
+    private static final int MAX_NAMES_IN_WARNING = 10;
 
     /** Wait this long before opening the revocation stream, so that short-lived leases never pay for it. */
     private static final long REVOCATION_STREAM_DELAY = SECONDS.toNanos(1);
@@ -176,11 +177,21 @@ final class Leases {
 
     /** Ends all leases, and stops renewing those without known work. None is released, because its holder may still be working. */
     void close() {
+        List<String> handles = new ArrayList<>();
         for (Lease lease : held.values()) {
+            boolean isHeld = lease.isHeld();
             lease.state.end(LeaseState.Status.CLOSED, "ended because the client was closed");
             if (!lease.hasWork) {
                 renewer.remove(lease.state);
+                if (isHeld) {
+                    handles.add(lease.state.description);
+                }
             }
+        }
+        if (!handles.isEmpty()) {
+            String names = String.join(", ", handles.subList(0, Math.min(handles.size(), MAX_NAMES_IN_WARNING)));
+            Threads.LOG.log(Level.WARNING, () -> "The client was closed with " + handles.size() + " unreleased lease(s), on " + names
+                    + ". Each blocks other clients until it is released or its TTL ends.");
         }
     }
 
