@@ -5,9 +5,14 @@ import csv
 import io
 import itertools
 import sqlite3
+import subprocess
+import sys
+import tempfile
+import threading
 from collections.abc import AsyncIterator, Iterator
 from concurrent.futures import Future
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
@@ -40,15 +45,20 @@ class Pages:
         return 1
 
 
+async def pages() -> AsyncIterator[int]:
+    yield 1
+
+
 UNFINISHED = [
     block(),
-    Block(),
-    Pages(),
+    (letter for letter in "a"),
+    pages(),
     map(print, "a"),
     filter(print, "a"),
     zip(map(print, "a"), strict=True),
     itertools.starmap(print, ["a"]),
-    csv.reader(["a"]),
+    itertools.chain("a"),
+    itertools.tee("a")[0],
     [Future[None]()],
     {"a": Future[None]()},
 ]
@@ -68,6 +78,23 @@ def test_open_resources_and_finished_results_are_returned(client: Client) -> Non
         results = [database, database.execute("select 1"), io.BytesIO(), Path(), memoryview(b""), reversed([1]), [done]]
         for result in results:
             assert client.lock("finished")(identity)(result) is result
+
+
+def test_iterators_and_context_managers_of_other_types_are_returned(client: Client) -> None:
+    process = subprocess.Popen([sys.executable, "-c", ""])
+    process.wait()
+    directory = tempfile.TemporaryDirectory()
+    results = [process, directory, Block(), Pages(), csv.reader(["a"]), contextlib.nullcontext(), threading.Condition()]
+    with directory:
+        for result in [*results, itertools.repeat(1), iter({}), map, itertools.chain, mock.MagicMock()]:
+            assert client.lock("other-types")(identity)(result) is result
+
+
+def test_rejection_inside_a_handler_ends_the_consumer(client: Client) -> None:
+    queue = client.queue("lazy-handler")
+    queue.enqueue("x")
+    with pytest.raises(TypeError, match="returned a map"):
+        queue.consume(lambda _: client.lock("lazy-handler")(identity)(map(print, "a")))
 
 
 @async_test

@@ -1,5 +1,5 @@
 import { checkCallback, checkDuration, checkOptions, describe } from "./arguments.js";
-import { MAX_TIMER_MS, now, onAbort } from "./clock.js";
+import { linkSignals, MAX_TIMER_MS, now, onAbort } from "./clock.js";
 import { inBackground } from "./environment.js";
 import { LeaseLost, type Schemas } from "./errors.js";
 import { checkFields } from "./fields.js";
@@ -10,7 +10,7 @@ import { clientProblem, toError } from "./problems.js";
 import { type Renewal, Renewer } from "./renewer.js";
 import { readJson, type Request, resourcePath, type Response, type Withdraw } from "./request.js";
 import type { Requester } from "./requester.js";
-import { complete } from "./work.js";
+import { complete, LazyResult } from "./work.js";
 
 /** How long one dequeue request waits. */
 const POLL_MS = 30_000;
@@ -99,6 +99,8 @@ export class Consumer<T> {
   readonly #returning = new Set<Promise<void>>();
   /** Starts the timers that count from the moment the consumer begins to stop. See `#afterStopping`. */
   readonly #stopTimers = new Set<() => void>();
+  /** Aborted with an error that every message would cause. */
+  readonly #fatal = new AbortController();
   #isStopping = false;
 
   constructor(requester: Requester, leases: LeaseManager, owner: string, queue: string, handler: Handler<T>, options: ConsumeOptions) {
@@ -116,8 +118,9 @@ export class Consumer<T> {
     );
   }
 
-  async run(signal: AbortSignal): Promise<void> {
+  async run(stop: AbortSignal): Promise<void> {
     const { concurrency = 1 } = this.#options;
+    const { signal, dispose } = linkSignals(stop, this.#fatal.signal);
     onAbort(signal, () => this.#beginStopping());
     try {
       while (!signal.aborted) {
@@ -131,9 +134,12 @@ export class Consumer<T> {
         throw error;
       }
     } finally {
+      dispose();
       this.#beginStopping();
       await Promise.all([...this.#handling, ...this.#returning]);
     }
+
+    this.#fatal.signal.throwIfAborted();
   }
 
   #beginStopping(): void {
@@ -252,7 +258,12 @@ export class Consumer<T> {
       return { delayMs: 0, reason };
     }
 
-    void this.#report(error, message, lease);
+    if (error instanceof LazyResult) {
+      this.#fatal.abort(error);
+    } else {
+      void this.#report(error, message, lease);
+    }
+
     // After a loss, the handler may have mistaken its aborted signal for a fault of the message.
     if (error instanceof RejectMessage && lease.isHeld) {
       return { outcome: "rejected", reason };

@@ -10,17 +10,22 @@ import asyncio
 import concurrent.futures
 import contextlib
 import inspect
+import itertools
 import os
 import sys
 import traceback
-from collections.abc import AsyncIterator, Iterator, ValuesView
+import types
+from collections.abc import ValuesView
 from typing import NoReturn, TypeVar
 
 T = TypeVar("T")
 
-_MARKS_OF_FINISHED_WORK = ("close", "release", "__fspath__", "__length_hint__")
-"""Some iterators and context managers are ordinary results: an open file, cursor or HTTP response, a lease, a path, and
-an iterator over a collection. A handler such as ``lambda message: database.execute(...)`` returns one by accident."""
+_LAZY_TYPES = (
+    types.GeneratorType,
+    types.AsyncGeneratorType,
+    contextlib._GeneratorContextManager,
+    contextlib._AsyncGeneratorContextManager,
+)
 
 
 class IncompleteCall(TypeError):
@@ -53,12 +58,11 @@ def check_result(function: object, result: T) -> T:
 
 
 def _is_unfinished(result: object) -> bool:
-    if inspect.isawaitable(result) or inspect.isgenerator(result) or isinstance(result, concurrent.futures.Future):
+    """Decides by type. Ordinary results, such as a cursor or a ``Popen``, are iterators and context managers too."""
+    if inspect.isawaitable(result) or isinstance(result, (concurrent.futures.Future, *_LAZY_TYPES)):
         return True
-    is_lazy = isinstance(
-        result, Iterator | AsyncIterator | contextlib.AbstractContextManager | contextlib.AbstractAsyncContextManager
-    )
-    return is_lazy and not any(hasattr(result, name) for name in _MARKS_OF_FINISHED_WORK)
+    kind = type(result)
+    return kind in (map, filter, zip) or (kind.__module__ == "itertools" and kind is not itertools.repeat)
 
 
 def _pending_items(result: object) -> list[object]:

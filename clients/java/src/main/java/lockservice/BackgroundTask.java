@@ -82,6 +82,13 @@ public abstract class BackgroundTask implements AutoCloseable {
         return isStopping;
     }
 
+    /** Stops the task, and makes {@link #join} throw the error. */
+    final void fail(RuntimeException error) {
+        failure = error;
+        stop();
+        Threads.LOG.log(Level.ERROR, "The task for " + resource + " has ended with an error.", error);
+    }
+
     /** Returns whether the task has not ended yet. It is true during outages, and while a candidate waits to become the leader. */
     public final boolean isRunning() {
         return ended.getCount() > 0;
@@ -91,6 +98,7 @@ public abstract class BackgroundTask implements AutoCloseable {
      * Waits until the task has ended.
      *
      * @throws LockServiceException if the task ended because the service rejected its request as invalid
+     * @throws IllegalArgumentException if a worker ended because {@link Lease#call} rejected a lazy result in its handler
      */
     public final void join() throws InterruptedException {
         ended.await();
@@ -138,8 +146,7 @@ public abstract class BackgroundTask implements AutoCloseable {
         } catch (InterruptedException | ClientClosedException e) {
             // This is how a task is stopped.
         } catch (RuntimeException e) {
-            failure = e;
-            Threads.LOG.log(Level.ERROR, "The task for " + resource + " has ended with an error.", e);
+            fail(e);
         }
         try {
             stop();

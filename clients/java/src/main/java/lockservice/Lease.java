@@ -131,34 +131,41 @@ public final class Lease implements AutoCloseable {
      * Runs the work in the calling thread, and then releases the lease. If the lease is lost or the client is closed, the thread is
      * interrupted. That interrupt is cleared before this method returns. A closed client renews the lease until the work has returned.
      *
-     * <p>If the result is a future or a collection of futures, the lease is held until they are done. An interrupt does not stop their
-     * work, so only a loss ends that wait.
+     * <p>If the result is a future or a collection of futures, the lease is held until they are done. Interrupting that wait reports the
+     * lease as lost and cancels the futures. Their work may continue nevertheless, so the lease is not released, but expires.
      *
+     * @throws InterruptedException if the work throws it, or if the wait for a future is interrupted
      * @throws IllegalArgumentException if the result is a stream, an iterator or a publisher, whose work would run without the lease
      * @throws LeaseLostException if the lease was lost, even if the work returned normally. The work's own exception is its cause
      * @throws ClientClosedException if the client was closed before the work ended
      */
     public <T, E extends Exception> T call(Work<T, E> work) throws E, InterruptedException {
         leases.beginWork(this);
+        boolean isAbandoned = false;
         try {
             T result;
             Interrupter interrupter = new Interrupter(state);
             try (interrupter) {
                 check();
                 result = work.call(this);
-                UnfinishedWork.awaitOrReject(result, state);
+                isAbandoned = !UnfinishedWork.awaitOrReject(result, state);
             } catch (Exception e) {
                 if (!release()) {
                     throw state.toException(e);
                 }
                 throw e;
             }
+            if (isAbandoned) {
+                throw new InterruptedException(state.toException(null).getMessage());
+            }
             if (!release()) {
                 throw state.toException(null);
             }
             return result;
         } finally {
-            release();
+            if (!isAbandoned) {
+                release();
+            }
             leases.endWork(this);
         }
     }

@@ -107,6 +107,9 @@ final class QueueWorker<T> extends BackgroundTask {
                     handle(message);
                 }
             }
+        } catch (UnfinishedWork.LazyResult e) {
+            failure = e;
+            fail(e);
         } catch (Throwable e) {
             failure = e;
         }

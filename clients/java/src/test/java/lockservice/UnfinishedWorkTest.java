@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /** Results that stand for work which would run after the lock has been released. */
 class UnfinishedWorkTest extends TestService {
     @Test
-    void lockIsHeldUntilTheReturnedFutureIsDoneEvenIfTheThreadIsInterrupted() throws Exception {
+    void lockIsHeldUntilTheReturnedFutureIsDone() throws Exception {
         List<Function<CompletableFuture<String>, Object>> shapes =
                 List.of(future -> future, CompletableFuture::minimalCompletionStage, List::of);
         for (Function<CompletableFuture<String>, Object> shape : shapes) {
@@ -28,13 +28,71 @@ class UnfinishedWorkTest extends TestService {
             Object returned = shape.apply(future);
             Background<Object> caller = startReturning(returned);
 
-            caller.thread().interrupt();
             assertTrue(other.lock(name).tryAcquire(Duration.ofMillis(300)).isEmpty());
             future.completeExceptionally(new IllegalStateException());
 
             assertSame(returned, caller.result().get());
             assertFalse(isLocked());
         }
+    }
+
+    @Test
+    void interruptCancelsTheFuturesAndLeavesTheLostLeaseToExpire() throws Exception {
+        List<CompletableFuture<String>> futures = List.of(new CompletableFuture<>(), new CompletableFuture<>());
+        Lease lease = client.lock(name).withTtl(LONG).acquire();
+        CountDownLatch lost = new CountDownLatch(1);
+        lease.onLost(lost::countDown);
+        Object result = List.of(futures.get(0), new CompletableFuture<>().minimalCompletionStage(), futures.get(1));
+
+        Background<Object> caller = inThread(() -> lease.call(held -> {
+            Thread.currentThread().interrupt();
+            return result;
+        }));
+
+        assertInstanceOf(InterruptedException.class, caller.failure());
+        lost.await();
+        assertTrue(futures.stream().allMatch(CompletableFuture::isCancelled));
+        assertFalse(lease.state.needsRenewal());
+        assertTrue(isLocked());
+        assertFalse(lease.release());
+        assertFalse(isLocked());
+    }
+
+    @Test
+    void interruptAfterTheFutureIsDoneReleasesTheLockAndIsKept() throws Exception {
+        CompletableFuture<String> done = CompletableFuture.completedFuture("done");
+
+        assertSame(done, client.lock(name).call(lease -> {
+            Thread.currentThread().interrupt();
+            return done;
+        }));
+
+        assertTrue(Thread.interrupted());
+        assertFalse(isLocked());
+    }
+
+    @Test
+    void closedClientKeepsTheLockUntilTheFutureIsDone() throws Exception {
+        CompletableFuture<String> future = new CompletableFuture<>();
+        Background<Object> caller = startReturning(future);
+
+        client.close();
+
+        assertTrue(isLocked());
+        assertTrue(future.complete("done"));
+        assertInstanceOf(ClientClosedException.class, caller.failure());
+        assertFalse(isLocked());
+    }
+
+    @Test
+    void lazyResultInAHandlerEndsTheWorker() throws Exception {
+        DistributedQueue<String> queue = client.queue(name, String.class);
+        queue.enqueue("x");
+
+        BackgroundTask worker = queue.worker(message -> client.lock(name).call(lease -> Stream.of(1))).start();
+
+        assertThrows(IllegalArgumentException.class, worker::join);
+        assertEquals(1, queue.get().ready() + queue.get().delayed());
     }
 
     @Test
