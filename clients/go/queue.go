@@ -344,6 +344,9 @@ type QueueSettings struct {
 	Deduplicate string
 	// DeduplicationWindow is how long a deduplication key applies if Deduplicate is "window".
 	DeduplicationWindow time.Duration
+	// MaxHold limits how long a handler keeps its message: the first extension after that time ends the handler's context, and the
+	// delivery fails. A pointer to 0 removes the limit, which is the default.
+	MaxHold *time.Duration
 }
 
 // Set changes the given settings and keeps the others. It creates the queue if necessary.
@@ -359,6 +362,9 @@ func (q *Queue) Set(ctx context.Context, settings QueueSettings) (QueueState, er
 	}
 	if settings.Backoff != nil {
 		body["backoffMs"] = option("Backoff", *settings.Backoff)
+	}
+	if settings.MaxHold != nil {
+		body["maxHoldMs"] = option("MaxHold", *settings.MaxHold)
 	}
 	return sendJSON[QueueState](ctx, q.client.requester, q.put(body))
 }

@@ -298,3 +298,53 @@ func TestHandlerThatAcknowledgesItsOwnMessageCausesNoError(t *testing.T) {
 		}, &lockservice.ConsumeOptions{OnError: func(err error, _ *lockservice.Message) { t.Errorf("%s: %v", name, err) }}), nil)
 	}
 }
+
+func TestHandlerThatHangsIsCancelledAfterMaxHoldUntilItsMessageIsDead(t *testing.T) {
+	t.Parallel()
+	queue, maxHold, backoff := client.Queue("hung"), 4*time.Second, time.Duration(0)
+	must(queue.Set(ctx, lockservice.QueueSettings{MaxHold: &maxHold, MaxDeliveries: 2, Backoff: &backoff, OnDeadLetter: "continue"}))(t)
+	must(queue.EnqueueAll(ctx, []lockservice.OutgoingMessage{{Body: 1, Options: inGroup("g")}, {Body: 2, Options: inGroup("g")}}))(t)
+	consuming, stop := context.WithTimeout(ctx, timeout)
+	events, ended := make(chan string, 100), make(chan error)
+	handle := func(ctx context.Context, message *lockservice.Message) error {
+		events <- string(message.Body)
+		if string(message.Body) == "2" {
+			stop()
+			return nil
+		}
+		<-ctx.Done()
+		events <- "cancelled"
+		return ctx.Err()
+	}
+	for i := 0; i < 3; i++ {
+		go func() { ended <- queue.Consume(consuming, handle, &lockservice.ConsumeOptions{Lease: shortTTL}) }()
+	}
+	for i := 0; i < 3; i++ {
+		expectError(t, <-ended, nil)
+	}
+	close(events)
+	order := ""
+	for event := range events {
+		order += event + " "
+	}
+	if dead := must(queue.Get(ctx))(t).DeadLettered; order != "1 cancelled 1 cancelled 2 " || dead != 1 {
+		t.Errorf("%d dead letters after: %s", dead, order)
+	}
+}
+
+func TestOneGroupIsListedAndPurged(t *testing.T) {
+	t.Parallel()
+	queue := client.Queue("cancelled-group")
+	must(queue.EnqueueAll(ctx, []lockservice.OutgoingMessage{{Body: 1, Options: inGroup("a&b")}, {Body: 2, Options: inGroup("other")}, {Body: 3}}))(t)
+	if _, err := queue.PurgeGroup(ctx, "", ""); err == nil {
+		t.Error("An empty group id was accepted.")
+	}
+	listed, purged := must(queue.GroupMessages(ctx, "a&b", "ready"))(t), must(queue.PurgeGroup(ctx, "a&b", ""))(t)
+	if ready := must(queue.Get(ctx))(t).Ready; len(listed) != 1 || purged != 1 || ready != 2 {
+		t.Errorf("%d listed, %d purged, %d ready", len(listed), purged, ready)
+	}
+}
+
+func inGroup(id string) lockservice.MessageOptions {
+	return lockservice.MessageOptions{GroupID: id}
+}

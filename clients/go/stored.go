@@ -3,6 +3,7 @@ package lockservice
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"time"
 )
@@ -20,9 +21,17 @@ type StoredMessage struct {
 	BlocksGroup bool `json:"blocksGroup"`
 }
 
-// Messages lists the messages in the state "ready", "delayed", "leased" or "dead", or all messages if state is empty.
+// Messages lists the messages in the state "ready", "delayed", "leased" or "dead". An empty state means "ready".
 func (q *Queue) Messages(ctx context.Context, state string) ([]StoredMessage, error) {
 	return list[StoredMessage](ctx, q.client.requester, q.path("messages"), "state", state)
+}
+
+// GroupMessages is like [Queue.Messages], for the messages of one group.
+func (q *Queue) GroupMessages(ctx context.Context, groupID, state string) ([]StoredMessage, error) {
+	if groupID == "" {
+		return nil, errors.New("lockservice: the group id is empty")
+	}
+	return list[StoredMessage](ctx, q.client.requester, q.path("messages"), "state", state, "groupId", groupID)
 }
 
 // Message returns one message. It fails with [ErrNotFound] if the message has been acknowledged or removed.
@@ -43,7 +52,16 @@ func (q *Queue) RemoveMessage(ctx context.Context, id, reason string) error {
 
 // Purge deletes the messages in the state "ready", "delayed", "dead" or "all", and returns their number. Leased messages remain.
 func (q *Queue) Purge(ctx context.Context, state, reason string) (int, error) {
-	call := write(http.MethodPost, withQuery(q.path("purge"), "reason", reason), Object{"state": state}, 0)
+	return q.purge(ctx, Object{"state": state}, reason)
+}
+
+// PurgeGroup cancels a group: it deletes all its messages that are not leased, and returns their number.
+func (q *Queue) PurgeGroup(ctx context.Context, groupID, reason string) (int, error) {
+	return q.purge(ctx, Object{"state": "all", "groupId": groupID}, reason)
+}
+
+func (q *Queue) purge(ctx context.Context, body Object, reason string) (int, error) {
+	call := write(http.MethodPost, withQuery(q.path("purge"), "reason", reason), body, 0)
 	reply, err := sendJSON[struct{ Purged int }](ctx, q.client.requester, call)
 	return reply.Purged, err
 }

@@ -288,3 +288,28 @@ async def test_run_while_leader_cancels_its_function_on_loss_and_on_stop(service
         await client.run_while_leader(election.name, lead, stop=stop)
         assert log == ["started", "stopped"] * 2
         assert (await election.get()).leader is None
+
+
+@async_test
+async def test_handler_that_hangs_is_cancelled_after_max_hold_until_its_message_is_dead(service: LocalService) -> None:
+    events, stop = [], asyncio.Event()
+
+    async def handle(message: Message) -> None:
+        events.append(message.body)
+        if message.body == "next":
+            stop.set()
+            return
+        try:
+            await asyncio.Event().wait()
+        finally:
+            events.append("cancelled")
+
+    async with AsyncClient(service.url) as client:
+        queue = client.queue("async-hung")
+        await queue.set(max_hold=4, max_deliveries=2, backoff=0, on_dead_letter="continue")
+        for body in ("hung", "next"):
+            await queue.enqueue(body, group_id="g")
+        workers = asyncio.gather(*(queue.consume(handle, lease=SHORT_TTL, stop=stop) for _ in range(3)))
+        await asyncio.wait_for(workers, TIMEOUT)
+        assert events == ["hung", "cancelled", "hung", "cancelled", "next"]
+        assert (await queue.get()).dead_lettered == 1

@@ -245,3 +245,37 @@ def test_batch_with_a_lost_lease_raises_and_settles_the_others(client: Client, a
     with pytest.raises(LeaseLost, match=f"expired: {lost.message_id}\\."):
         getattr(queue, action)(lost, held)
     assert not queue.messages("leased")
+
+
+def test_handler_that_hangs_loses_its_lease_after_max_hold_until_its_message_is_dead(client: Client) -> None:
+    queue, events, stop = client.queue("hung"), [], threading.Event()
+    state = queue.set(max_hold=4, max_deliveries=2, backoff=0, on_dead_letter="continue")
+    assert state.settings.max_hold == 4
+    for body in ("hung", "next"):
+        queue.enqueue(body, group_id="g")
+
+    def handle(message: Message) -> None:
+        events.append(message.body)
+        if message.body == "next" or not message.lost.wait(TIMEOUT):
+            stop.set()
+        else:
+            events.append("cancelled")
+
+    with ThreadPoolExecutor(3) as pool:
+        for _ in range(3):
+            pool.submit(queue.consume, handle, lease=SHORT_TTL, stop=stop)
+        stop.wait(TIMEOUT)
+        stop.set()
+    assert events == ["hung", "cancelled", "hung", "cancelled", "next"]
+    assert queue.get().dead_lettered == 1
+
+
+def test_one_group_is_listed_and_purged(client: Client) -> None:
+    queue = client.queue("cancelled-group")
+    for group_id in ("a&b", "other", None):
+        queue.enqueue("x", group_id=group_id)
+    assert [message.group_id for message in queue.messages(group_id="a&b")] == ["a&b"]
+    with pytest.raises(TypeError):
+        queue.purge("all", group_id=None)  # type: ignore[arg-type]
+    assert queue.purge("all", group_id="a&b") == 1
+    assert queue.get().ready == 2

@@ -1,4 +1,4 @@
-import { checkOptions } from "./arguments.js";
+import { checkOptions, checkString } from "./arguments.js";
 import { type ConsumeOptions, Consumer, type Handler, type Message, readMessages, undoDequeue } from "./consumer.js";
 import { LeaseLost, type Schemas } from "./errors.js";
 import { CALL, checkFields, DEQUEUE, MESSAGE, MESSAGE_CHANGE, NACK, QUEUE, REDRIVE } from "./fields.js";
@@ -151,9 +151,9 @@ export class Queues {
     return this.#requester.list("queues", prefix, options);
   }
 
-  /** Lists messages without leasing them. `state` is `ready`, `delayed`, `leased` or `dead`; by default all are listed. */
-  messages(name: string, options: { state?: string } & CallOptions = {}): Listing<Schemas["QueueMessageReply"]> {
-    return this.#requester.pages({ path: resourcePath("queues", name, "messages"), ...signalAndQuery(options, "state") });
+  /** Lists the messages in one `state` without leasing them: `ready` (the default), `delayed`, `leased` or `dead`. */
+  messages(name: string, options: { state?: string; groupId?: string } & CallOptions = {}): Listing<Schemas["QueueMessageReply"]> {
+    return this.#requester.pages({ path: resourcePath("queues", name, "messages"), ...signalAndQuery(options, "state", "groupId") });
   }
 
   /** Returns a message and its recent deliveries. @throws NotFound */
@@ -183,9 +183,15 @@ export class Queues {
     return (await this.#post<Schemas["RedriveReply"]>(name, "redrive", body, { reason, signal })).redriven;
   }
 
-  /** Deletes all messages in the given state and returns their number. Leased messages remain. */
-  async purge(name: string, state: Schemas["PurgedState"], options: AuditOptions = {}): Promise<number> {
-    return (await this.#post<Schemas["PurgeReply"]>(name, "purge", { state }, options)).purged;
+  /**
+   * Deletes all messages in the given state and returns their number. Leased messages remain. To cancel one group, pass `all` and its
+   * `groupId`: purging only its dead letter lets the rest run.
+   */
+  async purge(name: string, state: Schemas["PurgedState"], options: { groupId?: string } & AuditOptions = {}): Promise<number> {
+    const { groupId, ...audit } = checkOptions(options, ["groupId", "reason", "signal"]);
+    // The `groupId` of a message without a group must not mean the whole queue.
+    const body = "groupId" in options ? { state, groupId: checkString("groupId", groupId) } : { state };
+    return (await this.#post<Schemas["PurgeReply"]>(name, "purge", body, audit)).purged;
   }
 
   /** Stops delivery to all consumers until `resume` is called. The queue still accepts messages. */

@@ -204,6 +204,7 @@ class QueueSettings:
     max_backoff: Seconds = 0
     on_dead_letter: str = "continue"
     deduplicate: str = "window"
+    max_hold: Seconds = 0
 
 
 @dataclass(frozen=True)
@@ -279,6 +280,8 @@ class StoredMessage:
     available_at: datetime | None = None
     blocks_group: bool = False
     """Whether this is a dead letter behind which the later messages of its group wait."""
+    blocked_by: str | None = None
+    """The id of the dead letter behind which this message waits. Listings have it only with ``group_id``."""
 
 
 @dataclass(frozen=True)

@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable
 from .._callbacks import exit_forked_child
 from .._leases.message import Message
 from .deliveries import CANCELLATION_TIME, AsyncDeliveries, ends_consumer
-from .runtime import TaskInterrupt, call, on_stop, on_this_loop
+from .runtime import TaskInterrupt, call, interrupt_on_loss, on_stop, on_this_loop
 
 
 class AsyncConsumer:
@@ -89,7 +89,8 @@ class AsyncConsumer:
 
     async def _call_handler(self, message: Message) -> None:
         try:
-            await call(self._handler, message)
+            with interrupt_on_loss(message._state):
+                await call(self._handler, message)
         except BaseException as error:
             if message._state.is_inherited:
                 exit_forked_child(error)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import re
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from types import EllipsisType
 from typing import Any, Literal
 
 from .._clock import Duration, to_seconds, wait_seconds
@@ -75,7 +76,7 @@ class AsyncQueue(AsyncResource):
         """Calls ``handler`` for each message until ``stop`` is set. It continues through outages.
 
         A message is acknowledged when its handler returns while the message's lease is held. It is returned to the
-        queue if the handler raises, or if ``message.lost`` was set, which does not interrupt the handler. A handler
+        queue if the handler raises, or if ``message.lost`` was set, which cancels a task but not a thread. A handler
         that gives up early for any other reason, such as ``stop``, must raise. A message can also be delivered again
         after a crash, so handlers should be idempotent. Raise ``ReleaseMessage`` to postpone a message without
         counting the delivery, or ``RejectMessage`` to make it a dead letter at once.
@@ -101,7 +102,8 @@ class AsyncQueue(AsyncResource):
             stop: The event that ends the consumer.
 
         Raises:
-            TypeError: The handler is a generator function, or an async function that was passed to ``Client``.
+            TypeError: The handler is a generator function, or an async function that was passed to ``Client``, or it
+                has returned unfinished work.
             RuntimeError: The client was closed, which stops the consumer as ``stop`` does.
         """
         check_callback(handler)
@@ -156,13 +158,19 @@ class AsyncQueue(AsyncResource):
         on_dead_letter: Literal["continue", "stop"] | None = None,
         deduplicate: Literal["window", "until-acked"] | None = None,
         deduplication_window: Duration | None = None,
+        max_hold: Duration | None = None,
         reason: str | None = None,
     ) -> QueueState:
-        """Changes the given settings and keeps the others. Creates the queue if necessary."""
+        """Changes the given settings and keeps the others. Creates the queue if necessary.
+
+        A handler that outlasts ``max_hold`` loses its message at the next extension. The default, 0, means no limit.
+        """
         body = fields(
             max_length=max_length, max_deliveries=max_deliveries, on_dead_letter=on_dead_letter, deduplicate=deduplicate
         )
-        body |= duration_fields(backoff=backoff, max_backoff=max_backoff, deduplication_window=deduplication_window)
+        body |= duration_fields(
+            backoff=backoff, max_backoff=max_backoff, deduplication_window=deduplication_window, max_hold=max_hold
+        )
         return parse(QueueState, await self._put(body, reason=reason))
 
     async def pause(self, *, reason: str | None = None) -> QueueState:
@@ -173,9 +181,11 @@ class AsyncQueue(AsyncResource):
         """Resumes deliveries after ``pause``."""
         return parse(QueueState, await self._post("resume", reason=reason))
 
-    async def messages(self, state: Literal["ready", "delayed", "leased", "dead"] | None = None) -> list[StoredMessage]:
-        """Lists messages without delivering them."""
-        return await self._session.list(StoredMessage, self._path("messages"), state=state)
+    async def messages(
+        self, state: Literal["ready", "delayed", "leased", "dead"] | None = None, *, group_id: str | None = None
+    ) -> list[StoredMessage]:
+        """Lists the messages in a state, by default ``ready``, without delivering them."""
+        return await self._session.list(StoredMessage, self._path("messages"), state=state, groupId=group_id)
 
     async def message(self, message_id: str) -> StoredMessage:
         """Returns a message with its delivery history. Raises ``NotFound`` once it has been acknowledged."""
@@ -198,9 +208,21 @@ class AsyncQueue(AsyncResource):
         path = self._path(f"messages/{path_segment(message_id)}", force=force or None, reason=reason)
         await self._session.send(keyed_request("DELETE", path))
 
-    async def purge(self, state: Literal["ready", "delayed", "dead", "all"], *, reason: str | None = None) -> int:
-        """Deletes the messages in a state and returns their number. Leased messages are never purged."""
-        return int((await self._post("purge", {"state": state}, reason=reason))["purged"])
+    async def purge(
+        self,
+        state: Literal["ready", "delayed", "dead", "all"],
+        *,
+        group_id: str | EllipsisType = ...,
+        reason: str | None = None,
+    ) -> int:
+        """Deletes the messages in a state and returns their number. Leased messages are never purged.
+
+        To cancel one group, pass ``all`` and its ``group_id``. Purging only its dead letter lets the rest run.
+        """
+        if group_id is None:  # That is the group_id of a message without a group, and must not mean the whole queue.
+            raise TypeError("group_id must be a string, but is None.")
+        body = fields(state=state, group_id=None if group_id is ... else group_id)
+        return int((await self._post("purge", body, reason=reason))["purged"])
 
     async def redrive(self, *, message_ids: Sequence[str] | None = None, reason: str | None = None) -> int:
         """Moves dead letters back into the queue, by default all of them, and returns their number."""

@@ -6,6 +6,7 @@ from __future__ import annotations
 import threading
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from types import EllipsisType
 from typing import Any, Literal
 
 from .._clock import Duration, to_seconds, wait_seconds
@@ -76,7 +77,7 @@ class Queue(Resource):
         """Calls ``handler`` for each message until ``stop`` is set. It continues through outages.
 
         A message is acknowledged when its handler returns while the message's lease is held. It is returned to the
-        queue if the handler raises, or if ``message.lost`` was set, which does not interrupt the handler. A handler
+        queue if the handler raises, or if ``message.lost`` was set, which cancels a task but not a thread. A handler
         that gives up early for any other reason, such as ``stop``, must raise. A message can also be delivered again
         after a crash, so handlers should be idempotent. Raise ``ReleaseMessage`` to postpone a message without
         counting the delivery, or ``RejectMessage`` to make it a dead letter at once.
@@ -102,7 +103,8 @@ class Queue(Resource):
             stop: The event that ends the consumer.
 
         Raises:
-            TypeError: The handler is a generator function, or an async function that was passed to ``Client``.
+            TypeError: The handler is a generator function, or an async function that was passed to ``Client``, or it
+                has returned unfinished work.
             RuntimeError: The client was closed, which stops the consumer as ``stop`` does.
         """
         check_callback(handler)
@@ -157,13 +159,19 @@ class Queue(Resource):
         on_dead_letter: Literal["continue", "stop"] | None = None,
         deduplicate: Literal["window", "until-acked"] | None = None,
         deduplication_window: Duration | None = None,
+        max_hold: Duration | None = None,
         reason: str | None = None,
     ) -> QueueState:
-        """Changes the given settings and keeps the others. Creates the queue if necessary."""
+        """Changes the given settings and keeps the others. Creates the queue if necessary.
+
+        A handler that outlasts ``max_hold`` loses its message at the next extension. The default, 0, means no limit.
+        """
         body = fields(
             max_length=max_length, max_deliveries=max_deliveries, on_dead_letter=on_dead_letter, deduplicate=deduplicate
         )
-        body |= duration_fields(backoff=backoff, max_backoff=max_backoff, deduplication_window=deduplication_window)
+        body |= duration_fields(
+            backoff=backoff, max_backoff=max_backoff, deduplication_window=deduplication_window, max_hold=max_hold
+        )
         return parse(QueueState, self._put(body, reason=reason))
 
     def pause(self, *, reason: str | None = None) -> QueueState:
@@ -174,9 +182,11 @@ class Queue(Resource):
         """Resumes deliveries after ``pause``."""
         return parse(QueueState, self._post("resume", reason=reason))
 
-    def messages(self, state: Literal["ready", "delayed", "leased", "dead"] | None = None) -> list[StoredMessage]:
-        """Lists messages without delivering them."""
-        return self._session.list(StoredMessage, self._path("messages"), state=state)
+    def messages(
+        self, state: Literal["ready", "delayed", "leased", "dead"] | None = None, *, group_id: str | None = None
+    ) -> list[StoredMessage]:
+        """Lists the messages in a state, by default ``ready``, without delivering them."""
+        return self._session.list(StoredMessage, self._path("messages"), state=state, groupId=group_id)
 
     def message(self, message_id: str) -> StoredMessage:
         """Returns a message with its delivery history. Raises ``NotFound`` once it has been acknowledged."""
@@ -199,9 +209,21 @@ class Queue(Resource):
         path = self._path(f"messages/{path_segment(message_id)}", force=force or None, reason=reason)
         self._session.send(keyed_request("DELETE", path))
 
-    def purge(self, state: Literal["ready", "delayed", "dead", "all"], *, reason: str | None = None) -> int:
-        """Deletes the messages in a state and returns their number. Leased messages are never purged."""
-        return int((self._post("purge", {"state": state}, reason=reason))["purged"])
+    def purge(
+        self,
+        state: Literal["ready", "delayed", "dead", "all"],
+        *,
+        group_id: str | EllipsisType = ...,
+        reason: str | None = None,
+    ) -> int:
+        """Deletes the messages in a state and returns their number. Leased messages are never purged.
+
+        To cancel one group, pass ``all`` and its ``group_id``. Purging only its dead letter lets the rest run.
+        """
+        if group_id is None:  # That is the group_id of a message without a group, and must not mean the whole queue.
+            raise TypeError("group_id must be a string, but is None.")
+        body = fields(state=state, group_id=None if group_id is ... else group_id)
+        return int((self._post("purge", body, reason=reason))["purged"])
 
     def redrive(self, *, message_ids: Sequence[str] | None = None, reason: str | None = None) -> int:
         """Moves dead letters back into the queue, by default all of them, and returns their number."""

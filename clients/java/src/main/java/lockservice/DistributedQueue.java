@@ -204,6 +204,15 @@ public final class DistributedQueue<T> extends Resource {
         return requester.list(() -> Call.get(path + "/messages").query("state", toJson(state)), StoredMessage.class);
     }
 
+    /** Like {@link #messages(MessageState)}, for the messages of one group. */
+    public List<StoredMessage> messages(MessageState state, String groupId) {
+        if (groupId.isEmpty()) {
+            throw new IllegalArgumentException("The group id is empty.");
+        }
+        return requester.list(
+                () -> Call.get(path + "/messages").query("state", toJson(state)).query("groupId", groupId), StoredMessage.class);
+    }
+
     /** Deletes a message that is not leased, or throws {@link NotFoundException}. */
     public void removeMessage(String messageId, @Nullable String reason) {
         requester.send(Call.write("DELETE", path + "/messages/" + Call.segment(messageId), null).query("reason", reason));
@@ -216,7 +225,12 @@ public final class DistributedQueue<T> extends Resource {
 
     /** Deletes the messages in one state other than {@code LEASED}, and returns their number. */
     public long purge(MessageState state, @Nullable String reason) {
-        return requester.send(post("purge", Fields.of("state", toJson(state))).query("reason", reason)).field("purged").asLong();
+        return sendPurge(Fields.of("state", toJson(state)), reason);
+    }
+
+    /** Cancels a group: deletes all its messages that are not leased, and returns their number. */
+    public long purgeGroup(String groupId, @Nullable String reason) {
+        return sendPurge(Fields.of("state", "all").with("groupId", Objects.requireNonNull(groupId, "groupId")), reason);
     }
 
     /** Deletes the queue and all its messages. */
@@ -257,6 +271,10 @@ public final class DistributedQueue<T> extends Resource {
         if (!response.mayBeDuplicate() && !response.field("lost").isEmpty()) {
             throw Problem.local("lease-lost", "It had expired or was revoked.").toException(null);
         }
+    }
+
+    private long sendPurge(Fields fields, @Nullable String reason) {
+        return requester.send(post("purge", fields).query("reason", reason)).field("purged").asLong();
     }
 
     private Response sendEnqueue(Fields fields) {

@@ -38,6 +38,14 @@ public final class QueueSettings {
         return new QueueSettings(fields.with("maxBackoffMs", max));
     }
 
+    /**
+     * Limits how long a handler keeps its message, up to 7 days: the first extension after that time interrupts the handler, and the
+     * delivery fails. The default, zero, means no limit.
+     */
+    public QueueSettings withMaxHold(Duration maxHold) {
+        return new QueueSettings(fields.with("maxHoldMs", maxHold));
+    }
+
     /** Lets the later messages of a group continue after a dead letter, and thus overtake it. */
     public QueueSettings withContinueOnDeadLetter() {
         return new QueueSettings(fields.with("onDeadLetter", "continue"));

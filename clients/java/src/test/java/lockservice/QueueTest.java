@@ -60,6 +60,39 @@ class QueueTest extends TestService {
     }
 
     @Test
+    void handlerThatHangsIsInterruptedAfterMaxHoldUntilItsMessageIsDead() throws Exception {
+        QueueSettings settings = QueueSettings.DEFAULT.withMaxHold(Duration.ofSeconds(4)).withMaxDeliveries(2);
+        queue.set(settings.withBackoff(Duration.ZERO).withContinueOnDeadLetter());
+        List.of("hung", "next").forEach(to -> queue.enqueue(new Mail(to), MessageOptions.DEFAULT.withGroupId("g")));
+        List<String> events = new CopyOnWriteArrayList<>();
+        MessageHandler<Mail> handler = message -> {
+            events.add(message.body().to());
+            if (message.body().to().equals("hung")) {
+                assertThrows(InterruptedException.class, TestService::block);
+                events.add("interrupted");
+            }
+        };
+
+        for (int i = 0; i < 3; i++) {
+            queue.worker(handler).lease(Duration.ofSeconds(15)).start();
+        }
+
+        eventually(() -> events.contains("next"));
+        assertEquals(List.of("hung", "interrupted", "hung", "interrupted", "next"), events);
+        assertEquals(1, queue.get().deadLettered());
+    }
+
+    @Test
+    void oneGroupIsListedAndPurged() {
+        List.of("a&b", "other").forEach(group -> queue.enqueue(new Mail("ann"), MessageOptions.DEFAULT.withGroupId(group)));
+
+        assertEquals(1, queue.messages(DistributedQueue.MessageState.READY, "a&b").size());
+        assertThrows(NullPointerException.class, () -> queue.purgeGroup(null, null));
+        assertEquals(1, queue.purgeGroup("a&b", null));
+        assertEquals(1, queue.get().ready());
+    }
+
+    @Test
     void bodyOfTheWrongShapeFailsWithoutReachingTheHandler() throws Exception {
         List<String> handled = new CopyOnWriteArrayList<>();
         queue.set(QueueSettings.DEFAULT.withMaxDeliveries(1));
