@@ -122,14 +122,15 @@ func (e *Election) GetAfter(ctx context.Context, term int64, wait time.Duration)
 	return sendJSON[ElectionState](ctx, e.client.requester, e.get(wait, "after", formatNonZero(term)))
 }
 
-// DeposeIf is like [Election.Depose], but fails with [ErrPreconditionFailed] if that term has ended, so that a later leader is safe.
+// DeposeIf revokes the leader's lease. It fails with [ErrPreconditionFailed] if that term has ended, so a later leader is safe. Stop the
+// leader first, since it may not notice at once.
 func (e *Election) DeposeIf(ctx context.Context, term int64, reason string) error {
 	return e.removeIf(ctx, term, "reason", reason)
 }
 
-// Depose revokes the leader's lease. Stop the leader first, since it may not notice at once.
-func (e *Election) Depose(ctx context.Context, reason string) error {
-	return e.remove(ctx, "reason", reason)
+// DeposeAny is like [Election.DeposeIf], for the leader at the moment that the request arrives. It sends force=true.
+func (e *Election) DeposeAny(ctx context.Context, reason string) error {
+	return e.remove(ctx, "force", "true", "reason", reason)
 }
 
 // Watch calls handle with the election's state and then with each change. It reconnects through outages, and returns handle's first

@@ -64,6 +64,7 @@ func (g *Group) WaitForMembers(ctx context.Context, members int, wait time.Durat
 }
 
 // ForceReleaseIf is like [Group.ForceRelease], but fails with [ErrPreconditionFailed] unless the member still has this fencing token.
+// The token of a [GroupDelay] ends only that delay.
 func (g *Group) ForceReleaseIf(ctx context.Context, member string, fencingToken int64, reason string) error {
 	return g.removeIf(ctx, fencingToken, "member", member, "reason", reason)
 }
@@ -125,8 +126,16 @@ type Partition struct {
 type GroupState struct {
 	Name string `json:"name"`
 	// Generation increases with every change of membership.
-	Generation int64    `json:"generation"`
-	Members    []Member `json:"members"`
+	Generation int64        `json:"generation"`
+	Members    []Member     `json:"members"`
+	Delays     []GroupDelay `json:"delays"`
+}
+
+// A GroupDelay keeps the partitions of a replaced member unassigned, because its process may still be working on them.
+type GroupDelay struct {
+	Member       string `json:"member"`
+	FencingToken int64  `json:"fencingToken"`
+	RemainingMs  int64  `json:"remainingMs"`
 }
 
 // Member describes a member of a group.

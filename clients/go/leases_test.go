@@ -65,7 +65,7 @@ func TestWithLockReleasesAfterErrorAndPanic(t *testing.T) {
 func TestWithLockReturnsErrLeaseLostIfLockWasLost(t *testing.T) {
 	t.Parallel()
 	revoke := func(context.Context, *lockservice.Lease) error {
-		return client.Lock("lost-inside").ForceRelease(ctx, "")
+		return client.Lock("lost-inside").ForceReleaseAll(ctx, "")
 	}
 	expectError(t, client.WithLock(ctx, "lost-inside", revoke), lockservice.ErrLeaseLost)
 	expectError(t, client.WithLock(ctx, "lost-inside", func(work context.Context, lease *lockservice.Lease) error {
@@ -93,7 +93,7 @@ func TestRunWhileLeaderCampaignsAgainAfterLossAndResignsOnReturn(t *testing.T) {
 		if terms = append(terms, leadership.FencingToken()); len(terms) == 2 {
 			return finished
 		}
-		expectError(t, election.Depose(ctx, ""), nil)
+		expectError(t, election.DeposeAny(ctx, ""), nil)
 		<-work.Done()
 		expectError(t, lockservice.Cause(work), lockservice.ErrLeaseLost)
 		return work.Err()

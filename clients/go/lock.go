@@ -102,15 +102,20 @@ func (l *Lock) Verify(ctx context.Context, fencingToken int64) (bool, error) {
 	return reply.Valid, err
 }
 
-// ForceReleaseIf revokes the leases that carry the fencing token, so that a later holder is safe. One of the LockDelayTokens ends the
-// lock delay. It fails with [ErrPreconditionFailed] if no lease carries the token. Stop the holder first, since it may not notice at once.
+// ForceReleaseHolder revokes one holder, or ends one lock delay, by its HolderID. It fails with [ErrPreconditionFailed] if that has
+// already ended, so a later holder is safe. Stop the holder first, since it may not notice at once.
+func (l *Lock) ForceReleaseHolder(ctx context.Context, holderID, reason string) error {
+	return l.remove(ctx, "holderId", holderID, "reason", reason)
+}
+
+// ForceReleaseIf is like [Lock.ForceReleaseHolder], but takes a fencing token. It fails with the code "in-use" if holders share the token.
 func (l *Lock) ForceReleaseIf(ctx context.Context, fencingToken int64, reason string) error {
 	return l.removeIf(ctx, fencingToken, "reason", reason)
 }
 
-// ForceRelease is like [Lock.ForceReleaseIf], but revokes the leases of all holders at the moment that the request arrives.
-func (l *Lock) ForceRelease(ctx context.Context, reason string) error {
-	return l.remove(ctx, "reason", reason)
+// ForceReleaseAll revokes all holders at the moment that the request arrives, even those that you have not seen. It sends force=true.
+func (l *Lock) ForceReleaseAll(ctx context.Context, reason string) error {
+	return l.remove(ctx, "force", "true", "reason", reason)
 }
 
 // Watch calls handle with the lock's state and then with each change. It reconnects through outages, and returns handle's first error,
@@ -130,6 +135,14 @@ type LockState struct {
 	QueueLength int          `json:"queueLength"`
 	// LockDelayTokens are the fencing tokens with which [Lock.ForceReleaseIf] ends a lock delay.
 	LockDelayTokens []int64 `json:"lockDelayTokens"`
+	Delays          []Delay `json:"delays"`
+}
+
+// A Delay keeps a lock or permits unavailable for a while after a lease has ended.
+type Delay struct {
+	HolderID    string `json:"holderId"`
+	Owner       string `json:"owner"`
+	RemainingMs int64  `json:"remainingMs"`
 }
 
 // LockHolder describes a holder of a lock.
@@ -140,6 +153,8 @@ type LockHolder struct {
 	AcquiredAt   time.Time         `json:"acquiredAt"`
 	RemainingMs  int64             `json:"remainingMs"`
 	Metadata     map[string]string `json:"metadata"`
+	// HolderID names the holder in [Lock.ForceReleaseHolder]. It is empty for a Curator or kazoo client.
+	HolderID string `json:"holderId"`
 }
 
 // LockWaiter describes a client that is waiting for a lock.

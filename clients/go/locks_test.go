@@ -70,7 +70,7 @@ func TestRevokedLeaseEndsContextBeforeNextRenewal(t *testing.T) {
 	t.Parallel()
 	lock := client.Lock("revoked")
 	lease := must(lock.Acquire(ctx, &lockservice.LockOptions{TTL: time.Hour}))(t)
-	if err := lock.ForceRelease(ctx, "a test"); err != nil {
+	if err := lock.ForceReleaseAll(ctx, "a test"); err != nil {
 		t.Fatal(err)
 	}
 	select {

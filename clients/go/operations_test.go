@@ -23,6 +23,23 @@ func checkRevocation(t *testing.T, acquire func() (*lockservice.Lease, error), r
 	}
 }
 
+func TestRevocationByHolderIDSparesTheOtherHolders(t *testing.T) {
+	t.Parallel()
+	lock, semaphore := client.Lock("by-id"), client.Semaphore("by-id")
+	for i := 0; i < 2; i++ {
+		defer must(lock.Acquire(ctx, &lockservice.LockOptions{Mode: "shared"}))(t).Release()
+		defer must(semaphore.Acquire(ctx, &lockservice.SemaphoreOptions{Limit: 2}))(t).Release()
+	}
+	if lock.ForceReleaseHolder(ctx, "", "") == nil {
+		t.Error("An empty id was accepted.")
+	}
+	expectError(t, lock.ForceReleaseHolder(ctx, must(lock.Get(ctx))(t).Holders[0].HolderID, ""), nil)
+	expectError(t, semaphore.RevokeHolder(ctx, must(semaphore.Get(ctx))(t).Holders[0].HolderID, ""), nil)
+	if len(must(lock.Get(ctx))(t).Holders) != 1 || len(must(semaphore.Get(ctx))(t).Holders) != 1 {
+		t.Error("One holder of each should remain.")
+	}
+}
+
 func TestRevocationWithATokenSparesALaterHolder(t *testing.T) {
 	t.Parallel()
 	lock, election, semaphore, group := client.Lock("by-token"), client.Election("by-token"), client.Semaphore("by-token"), client.Group("by-token")

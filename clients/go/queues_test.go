@@ -335,7 +335,7 @@ func TestHandlerThatHangsIsCancelledAfterMaxHoldUntilItsMessageIsDead(t *testing
 func TestOneGroupIsListedAndPurged(t *testing.T) {
 	t.Parallel()
 	queue := client.Queue("cancelled-group")
-	must(queue.EnqueueAll(ctx, []lockservice.OutgoingMessage{{Body: 1, Options: inGroup("a&b")}, {Body: 2, Options: inGroup("other")}, {Body: 3}}))(t)
+	must(queue.EnqueueAll(ctx, []lockservice.OutgoingMessage{{Body: 1, Options: inGroup("a&b")}, {Body: 2}, {Body: 3}}))(t)
 	if _, err := queue.PurgeGroup(ctx, "", ""); err == nil {
 		t.Error("An empty group id was accepted.")
 	}

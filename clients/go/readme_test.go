@@ -57,7 +57,7 @@ func writeReport(ctx context.Context, _ int64) error {
 	case "is signalled":
 		syscall.Kill(os.Getpid(), syscall.SIGTERM)
 	case "is revoked":
-		client.Lock("nightly").ForceRelease(ctx, "")
+		client.Lock("nightly").ForceReleaseAll(ctx, "")
 	}
 	<-ctx.Done()
 	return nil

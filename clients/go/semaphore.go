@@ -82,13 +82,21 @@ func (s *Semaphore) Remove(ctx context.Context, reason string) error {
 	return s.remove(ctx, "reason", reason)
 }
 
-// Revoke revokes the leases that carry the fencing token, and no others. It fails with [ErrPreconditionFailed] if there is none.
-func (s *Semaphore) Revoke(ctx context.Context, fencingToken int64, reason string) error {
-	path := withQuery(s.path("revoke"), "fencingToken", strconv.FormatInt(fencingToken, 10), "reason", reason)
-	return s.client.requester.do(ctx, write(http.MethodPost, path, nil, 0))
+// RevokeHolder revokes one holder, or ends one delay, by its HolderID. It fails with [ErrPreconditionFailed] if that has already ended.
+func (s *Semaphore) RevokeHolder(ctx context.Context, holderID, reason string) error {
+	return s.revoke(ctx, "holderId", holderID, "reason", reason)
 }
 
-// ForceRelease deletes the semaphore and revokes all its leases. To free the permits of one holder, use [Semaphore.Revoke].
+// Revoke is like [Semaphore.RevokeHolder], but takes a fencing token. It fails with the code "in-use" if holders share the token.
+func (s *Semaphore) Revoke(ctx context.Context, fencingToken int64, reason string) error {
+	return s.revoke(ctx, "fencingToken", strconv.FormatInt(fencingToken, 10), "reason", reason)
+}
+
+func (s *Semaphore) revoke(ctx context.Context, query ...string) error {
+	return s.client.requester.do(ctx, write(http.MethodPost, withQuery(s.path("revoke"), query...), nil, 0))
+}
+
+// ForceRelease deletes the semaphore and revokes all its leases. To free the permits of one holder, use [Semaphore.RevokeHolder].
 func (s *Semaphore) ForceRelease(ctx context.Context, reason string) error {
 	return s.remove(ctx, "force", "true", "reason", reason)
 }
@@ -108,6 +116,7 @@ type SemaphoreState struct {
 	// Waiters is empty in the results of [Client.Semaphores].
 	Waiters     []PermitWaiter `json:"waiters"`
 	QueueLength int            `json:"queueLength"`
+	Delays      []Delay        `json:"delays"`
 }
 
 // PermitHolder describes a holder of permits.
@@ -118,6 +127,7 @@ type PermitHolder struct {
 	AcquiredAt   time.Time         `json:"acquiredAt"`
 	RemainingMs  int64             `json:"remainingMs"`
 	Metadata     map[string]string `json:"metadata"`
+	HolderID     string            `json:"holderId"`
 }
 
 // PermitWaiter describes a client that is waiting for permits.

@@ -42,7 +42,7 @@ async def test_loss_cancels_the_block_but_not_the_task(service: LocalService) ->
     async with AsyncClient(service.url) as client:
         with pytest.raises(LeaseLost):
             async with client.lock("cancelled", ttl=3600) as lease:
-                await client.lock("cancelled").force_release()
+                await client.lock("cancelled").force_release(force=True)
                 await asyncio.Event().wait()
         assert await lease.lost.wait()
 
@@ -276,7 +276,7 @@ async def test_run_while_leader_cancels_its_function_on_loss_and_on_stop(service
         log.append("started")
         try:
             if len(log) == 1:
-                await election.depose()
+                await election.depose(force=True)
             else:
                 stop.set()
             await asyncio.sleep(TIMEOUT)

@@ -128,7 +128,7 @@ def test_background_work_has_no_caller_context(
                 await with_wait_for(traced)
             proxy.holds_responses = False
             lease = await traced.lock("traced", ttl=3600).acquire()
-            await traced.lock("traced").force_release()
+            await traced.lock("traced").force_release(force=True)
             await lease.lost.wait()
             await lease.release()
 

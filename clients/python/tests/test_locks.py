@@ -94,7 +94,7 @@ def test_force_release_is_noticed_long_before_the_next_renewal(
     client: Client, caplog: pytest.LogCaptureFixture
 ) -> None:
     lease = client.lock("revoked", ttl=3600).acquire()
-    client.lock("revoked").force_release(reason="a test")
+    client.lock("revoked").force_release(force=True, reason="a test")
     assert lease.lost.wait(TIMEOUT)
     eventually(lambda: "The lease on locks/revoked was lost" in caplog.text)
     with pytest.raises(LeaseLost):
@@ -104,13 +104,13 @@ def test_force_release_is_noticed_long_before_the_next_renewal(
 def test_block_raises_lease_lost_on_exit_even_if_only_the_release_reveals_the_loss(client: Client) -> None:
     lock = client.lock("lost-in-block", ttl=3600)
     with pytest.raises(LeaseLost), lock:
-        lock.force_release()
+        lock.force_release(force=True)
     with pytest.raises(LeaseLost), lock.acquire():
-        lock.force_release()
+        lock.force_release(force=True)
     with pytest.raises(LeaseLost):
-        client.with_lock(lock.name, lambda _: lock.force_release())
+        client.with_lock(lock.name, lambda _: lock.force_release(force=True))
     with pytest.raises(LeaseLost):
-        lock(lock.force_release)()
+        lock(lock.force_release)(force=True)
 
 
 def test_lost_lease_does_not_mask_the_error_of_the_block(client: Client) -> None:
@@ -188,7 +188,7 @@ def test_run_while_leader_campaigns_again_after_a_loss_and_resigns_on_return(cli
     def lead(leadership: Leadership, done: threading.Event) -> str:
         terms.append(leadership.fencing_token)
         if len(terms) == 1:
-            election.depose()
+            election.depose(force=True)
             assert done.wait(TIMEOUT)
         return f"result {len(terms)}"
 

@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 import pytest
 
-from lockservice import Client, Lease, PreconditionFailed
+from lockservice import Client, Lease, PreconditionFailed, ServiceError
 
 from .support import TIMEOUT
 
@@ -30,6 +30,29 @@ def test_revocation_with_a_token_spares_a_later_holder(client: Client) -> None:
     check_revocation(group.join, lambda token: group.remove("ann", fencing_token=token))
     with group as membership:
         assert [member.fencing_token for member in group.get().members] == [membership.fencing_token]
+
+
+def test_revocation_needs_a_holder_or_force(client: Client) -> None:
+    lock, semaphore = client.lock("by-id", mode="shared"), client.semaphore("by-id", limit=2)
+    leases = [lock.acquire(), lock.acquire(), semaphore.acquire(), semaphore.acquire()]
+    leases.append(client.election("by-id").campaign())
+    revocations: list[Callable[..., None]] = [lock.force_release, client.election("by-id").depose]
+    for revoke in revocations:
+        with pytest.raises(ServiceError) as rejection:
+            revoke(fencing_token=None)
+        assert rejection.value.code == "in-use"
+    lock.force_release(holder_id=lock.get().holders[0].holder_id)
+    semaphore.revoke(holder_id=semaphore.get().holders[0].holder_id)
+    assert (len(lock.get().holders), len(semaphore.get().holders)) == (1, 1)
+
+
+def test_delay_of_a_replaced_member_is_shown_and_ended_with_its_token(client: Client) -> None:
+    group = client.group("replaced", member="ann", ttl=3600)
+    group.join().assignment(partitions=1)
+    with group.join() as successor:
+        (delay,) = group.get().delays
+        group.remove(delay.member, fencing_token=delay.fencing_token)
+        assert len(successor.assignment(partitions=1).assigned) == 1
 
 
 def test_lock_delay_is_ended_with_its_token(client: Client) -> None:

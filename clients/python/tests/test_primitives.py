@@ -38,7 +38,7 @@ def test_election_has_one_leader(client: Client) -> None:
     leadership.release()
     assert election.get().leader is None
     election.campaign()
-    election.depose(reason="a test")
+    election.depose(force=True, reason="a test")
     assert election.get().leader is None
 
 
@@ -171,7 +171,7 @@ def test_loss_that_a_request_finds_is_named_and_logged_once(
     with pytest.raises(LeaseLost, match=f"{kind}/found-lost"):
         if kind == "elections":
             with election as leadership:
-                election.depose()
+                election.depose(force=True)
                 leadership.proclaim(1)
         else:
             queue.enqueue("x")

@@ -49,7 +49,7 @@ export class Groups {
     return readJson(await this.#leases.sendAsHolder(membership, { path, body, waitMs, signal, requestsLease: true }).finally(dispose));
   }
 
-  /** Revokes a member's lease. Stop the member first, since it may not notice at once. */
+  /** Revokes a member's lease, so stop the member first. The `fencingToken` of one of the group's `delays` ends only that delay. */
   async remove(name: string, member: string, options: RevokeOptions = {}): Promise<void> {
     const { fencingToken, reason, signal } = checkOptions(options, ["fencingToken", "reason", "signal"]);
     await this.#requester.send({

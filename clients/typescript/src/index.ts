@@ -11,5 +11,5 @@ export type { Listing, ListOptions } from "./listing.js";
 export type { LockLease, LockOptions } from "./locks.js";
 export type { ClientOptions, Logger } from "./options.js";
 export type { EnqueueOptions, EnqueueResult } from "./queues.js";
-export type { AuditOptions, CallOptions, Conditions, RevokeOptions } from "./request.js";
+export type { AuditOptions, CallOptions, Conditions, ForceOptions, RevokeOptions } from "./request.js";
 export type { Transaction } from "./transactions.js";

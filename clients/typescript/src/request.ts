@@ -98,11 +98,14 @@ export interface AuditOptions extends CallOptions {
 
 /** The options of a call that revokes leases. */
 export interface RevokeOptions extends AuditOptions {
-  /**
-   * Revokes only the leases that carry this token, so that a later holder is safe. If there is none, the call throws `PreconditionFailed`
-   * and changes nothing.
-   */
-  fencingToken?: number;
+  /** Names the lease to revoke, so that a later holder is safe. If it has ended, the call throws `PreconditionFailed`. */
+  fencingToken?: number | undefined;
+}
+
+/** The options of a revocation that can end leases which the caller has not named. */
+export interface ForceOptions extends RevokeOptions {
+  /** Revokes all holders, or all that share `fencingToken`. Without it, such a call fails with the code `in-use`. */
+  force?: boolean | undefined;
 }
 
 /** Splits options into the signal and the named query parameters, and rejects any other option. */

@@ -41,6 +41,17 @@ class LockHolder:
     acquired_at: datetime
     remaining: Seconds | None
     metadata: dict[str, str]
+    holder_id: str | None = None
+    """Names the holder in ``force_release``. It is None for a Curator or kazoo client."""
+
+
+@dataclass(frozen=True)
+class Delay:
+    """Keeps a lock or permits unavailable for a while after a lease has ended."""
+
+    holder_id: str
+    owner: str
+    remaining: Seconds
 
 
 @dataclass(frozen=True)
@@ -63,6 +74,7 @@ class LockState:
     lock_delay_remaining: Seconds | None = None
     lock_delay_tokens: list[int] = field(default_factory=list)
     """The fencing tokens with which ``force_release`` ends the lock delay."""
+    delays: list[Delay] = field(default_factory=list)
 
 
 @dataclass(frozen=True)
@@ -73,6 +85,7 @@ class PermitHolder:
     acquired_at: datetime
     remaining: Seconds | None
     metadata: dict[str, str]
+    holder_id: str | None = None
 
 
 @dataclass(frozen=True)
@@ -91,6 +104,7 @@ class SemaphoreState:
     holders: list[PermitHolder]
     queue_length: int
     waiters: list[PermitWaiter] = field(default_factory=list)
+    delays: list[Delay] = field(default_factory=list)
 
 
 @dataclass(frozen=True)
@@ -121,11 +135,21 @@ class Member:
 
 
 @dataclass(frozen=True)
+class GroupDelay:
+    """Keeps the partitions of a replaced member unassigned, because its process may still be working on them."""
+
+    member: str
+    fencing_token: int
+    remaining: Seconds
+
+
+@dataclass(frozen=True)
 class GroupState:
     name: str
     generation: int
     """Increases with every change of the membership."""
     members: list[Member]
+    delays: list[GroupDelay] = field(default_factory=list)
 
 
 @dataclass(frozen=True)

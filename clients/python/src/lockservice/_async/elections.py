@@ -48,12 +48,13 @@ class AsyncElection(AsyncAcquirable[AsyncLeadership], AsyncObservable):
         body = await self._get_when(WaitKind.STANDING, wait, has_new_leader, ("not-found",), after=after)
         return parse(ElectionState, body)
 
-    async def depose(self, *, fencing_token: int | None = None, reason: str | None = None) -> None:
-        """Revokes the current leader's lease. ``reason`` is recorded in the audit log.
+    async def depose(self, *, fencing_token: int | None = None, force: bool = False, reason: str | None = None) -> None:
+        """Revokes the lease of the leader whose term is ``fencing_token``. ``reason`` goes to the audit log.
 
-        With the leader's term as ``fencing_token``, raises ``PreconditionFailed`` if that term has ended.
+        Raises ``PreconditionFailed`` if that term has ended. Without a token, it fails with the code ``in-use``, unless
+        ``force`` deposes the current leader.
         """
-        await self._delete(fencingToken=fencing_token, reason=reason)
+        await self._delete(fencingToken=fencing_token, force=force or None, reason=reason)
 
     def _new_lease(self, grant: Any, state: LeaseState) -> AsyncLeadership:
         return AsyncLeadership(self, state)

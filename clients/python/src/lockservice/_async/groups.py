@@ -75,7 +75,8 @@ class AsyncGroup(AsyncAcquirable[AsyncMembership], AsyncObservable):
     async def remove(self, member: str, *, fencing_token: int | None = None, reason: str | None = None) -> None:
         """Removes a member by revoking its lease.
 
-        With the member's ``fencing_token``, raises ``PreconditionFailed`` if it has left or has joined again.
+        With the member's ``fencing_token``, raises ``PreconditionFailed`` if it has left or has joined again. The token
+        of one of the group's ``delays`` ends only that delay.
         """
         await self._delete(member=member, fencingToken=fencing_token, reason=reason)
 

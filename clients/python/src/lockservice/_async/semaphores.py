@@ -46,9 +46,20 @@ class AsyncSemaphore(AsyncAcquirable[AsyncPermitLease], AsyncObservable):
         """Deletes the semaphore. Fails with the code ``in-use`` while permits are held."""
         await self._delete(reason=reason)
 
-    async def revoke(self, fencing_token: int, *, reason: str | None = None) -> None:
-        """Revokes the leases that carry this token, and no others. Raises ``PreconditionFailed`` if there is none."""
-        await self._post("revoke", fencingToken=fencing_token, reason=reason)
+    async def revoke(
+        self,
+        fencing_token: int | None = None,
+        *,
+        holder_id: str | None = None,
+        force: bool = False,
+        reason: str | None = None,
+    ) -> None:
+        """Revokes the holder, or ends the delay, that has this id or token.
+
+        Raises ``PreconditionFailed`` if that has already ended. With a token that holders share, it fails with the code
+        ``in-use``, unless ``force`` revokes them all.
+        """
+        await self._post("revoke", holderId=holder_id, fencingToken=fencing_token, force=force or None, reason=reason)
 
     async def force_release(self, *, reason: str | None = None) -> None:
         """Deletes the semaphore and revokes all its leases. To free the permits of one holder, use ``revoke``."""

@@ -45,13 +45,20 @@ class Lock(Acquirable[LockLease], Observable):
         request = json_request("POST", self._path("verify"), {"fencingToken": fencing_token})
         return bool((self._session.send(request))["valid"])
 
-    def force_release(self, *, fencing_token: int | None = None, reason: str | None = None) -> None:
-        """Revokes the leases that carry ``fencing_token``, or without it those of all current holders.
+    def force_release(
+        self,
+        *,
+        holder_id: str | None = None,
+        fencing_token: int | None = None,
+        force: bool = False,
+        reason: str | None = None,
+    ) -> None:
+        """Revokes the holder, or ends the lock delay, that has this id or token. ``reason`` goes to the audit log.
 
-        Pass a holder's token from ``get``, so that a later holder is not revoked, or one of ``lock_delay_tokens`` to
-        end a lock delay. Raises ``PreconditionFailed`` if no lease carries it. ``reason`` goes to the audit log.
+        Raises ``PreconditionFailed`` if that has already ended, so a later holder is safe. Without either, or with a
+        token that holders share, it fails with the code ``in-use``, unless ``force`` revokes them all.
         """
-        self._delete(fencingToken=fencing_token, reason=reason)
+        self._delete(holderId=holder_id, fencingToken=fencing_token, force=force or None, reason=reason)
 
     def _new_lease(self, grant: Any, state: LeaseState) -> LockLease:
         return LockLease(self, state, grant["mode"])

@@ -47,9 +47,20 @@ class Semaphore(Acquirable[PermitLease], Observable):
         """Deletes the semaphore. Fails with the code ``in-use`` while permits are held."""
         self._delete(reason=reason)
 
-    def revoke(self, fencing_token: int, *, reason: str | None = None) -> None:
-        """Revokes the leases that carry this token, and no others. Raises ``PreconditionFailed`` if there is none."""
-        self._post("revoke", fencingToken=fencing_token, reason=reason)
+    def revoke(
+        self,
+        fencing_token: int | None = None,
+        *,
+        holder_id: str | None = None,
+        force: bool = False,
+        reason: str | None = None,
+    ) -> None:
+        """Revokes the holder, or ends the delay, that has this id or token.
+
+        Raises ``PreconditionFailed`` if that has already ended. With a token that holders share, it fails with the code
+        ``in-use``, unless ``force`` revokes them all.
+        """
+        self._post("revoke", holderId=holder_id, fencingToken=fencing_token, force=force or None, reason=reason)
 
     def force_release(self, *, reason: str | None = None) -> None:
         """Deletes the semaphore and revokes all its leases. To free the permits of one holder, use ``revoke``."""

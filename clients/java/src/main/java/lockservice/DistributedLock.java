@@ -26,21 +26,33 @@ public final class DistributedLock extends Acquirable<DistributedLock> {
             List<Holder> holders,
             List<Waiter> waiters,
             int queueLength,
-            List<Long> lockDelayTokens) {
-        /** Creates a state, in which null {@code waiters} or {@code lockDelayTokens} are empty. */
+            List<Long> lockDelayTokens,
+            List<Delay> delays) {
+        /** Creates a state, in which a null list is empty. */
         public State {
             waiters = waiters == null ? List.of() : waiters;
             lockDelayTokens = lockDelayTokens == null ? List.of() : lockDelayTokens;
+            delays = delays == null ? List.of() : delays;
         }
     }
+
+    /** Keeps a lock or permits unavailable for a while after a lease has ended. */
+    public record Delay(String holderId, String owner, long remainingMs) {}
 
     /**
      * A holder of a lock.
      *
      * @param remainingMs the time until the lease expires, or null for a Curator or kazoo client
+     * @param holderId names the holder in {@link #forceReleaseHolder}, or is null for such a client
      */
     public record Holder(
-            String owner, LockMode mode, long fencingToken, Instant acquiredAt, @Nullable Long remainingMs, Map<String, String> metadata) {}
+            String owner,
+            LockMode mode,
+            long fencingToken,
+            Instant acquiredAt,
+            @Nullable Long remainingMs,
+            Map<String, String> metadata,
+            @Nullable String holderId) {}
 
     /** A client that is waiting for a lock. */
     public record Waiter(int position, String owner, LockMode mode, long waitingMs) {}
@@ -90,18 +102,22 @@ public final class DistributedLock extends Acquirable<DistributedLock> {
     }
 
     /**
-     * Revokes the leases that carry the fencing token, so that a later holder is safe, and records the reason in the audit log. One of the
-     * {@link State#lockDelayTokens} ends the lock delay. Stop the holder first: it may not notice at once.
+     * Revokes one holder, or ends one lock delay. The reason goes to the audit log. Stop the holder first: it may not notice at once.
      *
-     * @throws PreconditionFailedException if no lease carries the token
+     * @throws PreconditionFailedException if that holder or delay has already ended, so a later holder is safe
      */
+    public void forceReleaseHolder(String holderId, @Nullable String reason) {
+        requester.send(delete(reason).query("holderId", holderId));
+    }
+
+    /** Like {@link #forceReleaseHolder}, but takes a fencing token. It fails with the code {@code in-use} if holders share the token. */
     public void forceReleaseIf(long fencingToken, @Nullable String reason) {
         requester.send(delete(reason).query("fencingToken", fencingToken));
     }
 
-    /** Like {@link #forceReleaseIf}, but revokes the leases of all holders at the moment that the request arrives. */
-    public void forceRelease(@Nullable String reason) {
-        requester.send(delete(reason));
+    /** Revokes all holders at the moment that the request arrives, even those that you have not seen. It sends {@code force=true}. */
+    public void forceReleaseAll(@Nullable String reason) {
+        requester.send(delete(reason).query("force", true));
     }
 
     /** Calls the listener with the lock's state and then with each change, until the task is closed. */

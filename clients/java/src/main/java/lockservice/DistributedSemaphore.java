@@ -8,10 +8,15 @@ import org.jetbrains.annotations.Nullable;
 /** A limited number of permits. */
 public final class DistributedSemaphore extends Acquirable<DistributedSemaphore> {
     /** A semaphore's limit and holders. */
-    public record State(String name, int limit, int available, List<Holder> holders, int queueLength) {}
+    public record State(String name, int limit, int available, List<Holder> holders, int queueLength, List<DistributedLock.Delay> delays) {
+        /** Creates a state, with no delays if {@code delays} is null. */
+        public State {
+            delays = delays == null ? List.of() : delays;
+        }
+    }
 
     /** A holder of permits. */
-    public record Holder(String owner, int permits, long fencingToken, Instant acquiredAt, long remainingMs) {}
+    public record Holder(String owner, int permits, long fencingToken, Instant acquiredAt, long remainingMs, String holderId) {}
 
     DistributedSemaphore(LockServiceClient client, String name, Fields fields, boolean autoRenew) {
         super(client, "semaphores", name, fields, autoRenew);
@@ -47,7 +52,12 @@ public final class DistributedSemaphore extends Acquirable<DistributedSemaphore>
         requester.send(delete(reason));
     }
 
-    /** Revokes the leases that carry the fencing token, and no others. Throws {@link PreconditionFailedException} if there is none. */
+    /** Revokes one holder, or ends one delay. Throws {@link PreconditionFailedException} if that has already ended. */
+    public void revokeHolder(String holderId, @Nullable String reason) {
+        requester.send(post("revoke", null).query("holderId", holderId).query("reason", reason));
+    }
+
+    /** Like {@link #revokeHolder}, but takes a fencing token. It fails with the code {@code in-use} if holders share the token. */
     public void revoke(long fencingToken, @Nullable String reason) {
         requester.send(post("revoke", null).query("fencingToken", fencingToken).query("reason", reason));
     }

@@ -102,12 +102,16 @@ public final class Election extends Resource {
         return requester.await(read().query("after", term).waiting(Clock.nanos(wait), Waits.Kind.STANDING)).as(State.class);
     }
 
-    /** Revokes the leader's lease, and records the reason in the audit log. Stop the leader first: it may not notice at once. */
-    public void depose(@Nullable String reason) {
-        requester.send(delete(reason));
+    /** Like {@link #deposeIf}, for the leader at the moment that the request arrives. It sends {@code force=true}. */
+    public void deposeAny(@Nullable String reason) {
+        requester.send(delete(reason).query("force", true));
     }
 
-    /** Like {@link #depose}, but throws {@link PreconditionFailedException} if that term has ended, so that a later leader is safe. */
+    /**
+     * Revokes the leader's lease, and records the reason in the audit log. Stop the leader first: it may not notice at once.
+     *
+     * @throws PreconditionFailedException if that term has ended, so a later leader is safe
+     */
     public void deposeIf(long term, @Nullable String reason) {
         requester.send(delete(reason).query("fencingToken", term));
     }

@@ -18,7 +18,15 @@ public final class Group extends Resource {
      *
      * @param generation increases with every change of membership
      */
-    public record State(String name, long generation, List<Member> members) {}
+    public record State(String name, long generation, List<Member> members, List<Delay> delays) {
+        /** Creates a state, with no delays if {@code delays} is null. */
+        public State {
+            delays = delays == null ? List.of() : delays;
+        }
+    }
+
+    /** Keeps the partitions of a replaced member unassigned. {@link #forceReleaseIf} with its token ends only the delay. */
+    public record Delay(String member, long fencingToken, long remainingMs) {}
 
     /** A member of a group, and the data that it publishes. */
     public record Member(String member, @Nullable JsonNode data, int weight, Instant joinedAt, long fencingToken) {}

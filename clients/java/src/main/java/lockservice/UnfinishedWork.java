@@ -80,7 +80,7 @@ final class UnfinishedWork {
         return !(item instanceof Future<?> future) || awaitUnlessLost(future, lease);
     }
 
-    /** A loss and the closing of the client also interrupt the thread, but they end the lease first. Any other interrupt is the caller's. */
+    /** A loss and a closing client also interrupt the thread, but they end the lease first. Any other interrupt is the caller's. */
     private static boolean awaitUnlessLost(Future<?> future, LeaseState lease) {
         boolean isInterrupted = false;
         while (!future.isDone() && lease.needsRenewal()) {

@@ -88,7 +88,7 @@ class DocumentationTest extends TestService {
             throw new IOException();
         }));
         assertThrows(LeaseLostException.class, () -> runOnce(client, lease -> {
-            CompletableFuture.runAsync(() -> client.lock("report").forceRelease("test"));
+            CompletableFuture.runAsync(() -> client.lock("report").forceReleaseAll("test"));
             returnWhenInterrupted.run(lease);
         }));
         assertThrows(ClientClosedException.class, () -> runOnce(other, lease -> {
@@ -128,7 +128,7 @@ class DocumentationTest extends TestService {
         Process leader = start("Leader");
         expectLine(leader, "Leading in term");
 
-        client.election("scheduler").depose("test");
+        client.election("scheduler").deposeAny("test");
         expectLine(leader, "No longer leading");
         expectLine(leader, "Leading in term");
         terminate(leader);
@@ -142,7 +142,7 @@ class DocumentationTest extends TestService {
         Process example = start("HoldLock", name, "600");
         expectLine(example, "Step 1");
 
-        client.lock(name).forceRelease("test");
+        client.lock(name).forceReleaseAll("test");
 
         assertEquals(75, example.waitFor());
     }

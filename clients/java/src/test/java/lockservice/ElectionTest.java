@@ -27,7 +27,7 @@ class ElectionTest extends TestService {
         });
         long first = terms.take();
 
-        other.election(name).depose("test");
+        other.election(name).deposeAny("test");
         assertTrue(terms.take() > first);
 
         candidate.close();

@@ -60,7 +60,7 @@ class FencedLockTest extends TestService {
         FencedLock lock = client.lock(name).asLock();
         lock.lock();
         lock.lock();
-        other.lock(name).forceRelease(null);
+        other.lock(name).forceReleaseAll(null);
         eventually(() -> !lock.lease().isHeld());
 
         assertThrows(LeaseLostException.class, lock::lock);
@@ -74,7 +74,7 @@ class FencedLockTest extends TestService {
     void threadThatSkipsTheUnlockOfALostLockCanLockAgain() throws Exception {
         FencedLock lock = client.lock(name).asLock();
         lock.lock();
-        other.lock(name).forceRelease(null);
+        other.lock(name).forceReleaseAll(null);
         eventually(() -> !lock.isHeldByCurrentThread());
 
         lock.lock();

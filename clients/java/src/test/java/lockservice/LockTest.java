@@ -104,7 +104,7 @@ class LockTest extends TestService {
     @Test
     void forceReleaseInterruptsTheWorkAndReportsItsExceptionAsTheCause() {
         LeaseLostException lost = assertThrows(LeaseLostException.class, () -> client.lock(name).withTtl(LONG).run(lease -> {
-            inThread(Executors.callable(() -> other.lock(name).forceRelease("test")));
+            inThread(Executors.callable(() -> other.lock(name).forceReleaseAll("test")));
             block();
         }));
 
@@ -114,7 +114,7 @@ class LockTest extends TestService {
     @Test
     void workThatReturnsNormallyAfterALossFailsAndLeavesNoInterrupt() {
         assertThrows(LeaseLostException.class, () -> client.lock(name).run(lease -> {
-            inThread(Executors.callable(() -> other.lock(name).forceRelease(null)));
+            inThread(Executors.callable(() -> other.lock(name).forceReleaseAll(null)));
             while (!Thread.currentThread().isInterrupted()) {
                 Thread.yield();
             }
@@ -136,7 +136,7 @@ class LockTest extends TestService {
     @Test
     void closingARevokedLeaseThrowsOnce() throws Exception {
         Lease lease = client.lock(name).acquire();
-        other.lock(name).forceRelease(null);
+        other.lock(name).forceReleaseAll(null);
 
         assertThrows(LeaseLostException.class, lease::close);
         lease.close();

@@ -27,6 +27,24 @@ class OperationsTest extends TestService {
     }
 
     @Test
+    void revocationByHolderIdSparesTheOtherHolders() throws Exception {
+        DistributedLock lock = client.lock(name).withMode(LockMode.SHARED).withLockDelay(LONG);
+        DistributedSemaphore semaphore = client.semaphore(name).withLimit(2);
+        for (int i = 0; i < 2; i++) {
+            lock.acquire();
+            semaphore.acquire();
+        }
+
+        lock.forceReleaseHolder(lock.get().holders().get(0).holderId(), null);
+        lock.forceReleaseHolder(lock.get().delays().get(0).holderId(), null);
+        semaphore.revokeHolder(semaphore.get().holders().get(0).holderId(), null);
+
+        assertEquals(1, lock.get().holders().size());
+        assertEquals(List.of(), lock.get().delays());
+        assertEquals(1, semaphore.get().holders().size());
+    }
+
+    @Test
     void stateShowsTheDeadLetterThatBlocksAGroup() throws Exception {
         DistributedQueue<String> queue = client.queue(name, String.class);
         queue.enqueue("paid", MessageOptions.DEFAULT.withGroupId("7"));

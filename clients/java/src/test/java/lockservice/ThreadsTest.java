@@ -28,7 +28,7 @@ class ThreadsTest extends TestService {
         assertKeepsLoader(callback -> client.lock(name).watch(event -> callback.run()));
         assertKeepsLoader(callback -> {
             lease.onLost(callback);
-            other.lock(name).forceRelease(null);
+            other.lock(name).forceReleaseAll(null);
         });
     }
 

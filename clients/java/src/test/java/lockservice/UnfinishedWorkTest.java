@@ -99,7 +99,7 @@ class UnfinishedWorkTest extends TestService {
     void lossEndsTheWaitForAFuture() throws Exception {
         Background<Object> caller = startReturning(new CompletableFuture<>());
 
-        other.lock(name).forceRelease("test");
+        other.lock(name).forceReleaseAll("test");
 
         assertInstanceOf(LeaseLostException.class, caller.failure());
     }

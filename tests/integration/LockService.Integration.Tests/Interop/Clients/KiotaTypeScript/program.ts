@@ -21,7 +21,7 @@ console.log(`renewed for ${renewed?.ttlMs} ms`);
 
 const verified = await lock.verify.post({ fencingToken: lease?.fencingToken });
 console.log(verified?.valid ? "the token is valid" : "the token is not valid");
-await lock.delete();
+await lock.delete({ queryParameters: { force: true } });
 await lock.renew.post({ leaseId: lease?.leaseId }).catch(printRejection);
 lease = await lock.acquire.post({});
 await lock.release.post({ leaseId: lease?.leaseId });
