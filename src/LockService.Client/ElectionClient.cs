@@ -21,6 +21,9 @@ public partial class ElectionClient
 
     internal ILogger Logger => _context?.Logger ?? NullLogger.Instance;
 
+    /// <summary>The lifetime of the host that created the client, for <see cref="LeaderService"/>.</summary>
+    internal CancellationToken ApplicationStopping { get; set; }
+
     /// <summary>
     /// Becomes the leader, waiting for up to <see cref="LeaseOptions.Wait"/>. Candidates are elected in arrival order.
     /// </summary>
@@ -145,18 +148,27 @@ public partial class ElectionClient
     /// <param name="cancellationToken">Stops waiting for the response.</param>
     /// <returns>False if that term has ended, so that nothing was changed.</returns>
     public virtual Task<bool> DeposeAsync(string name, long term, string? reason = null, CancellationToken cancellationToken = default) =>
-        Context().Calls.RevokeAsync(HttpMethod.Delete, ResourcePath.Of("elections", name), [term], reason, cancellationToken);
+        Context()
+            .Calls.RevokeAsync(
+                HttpMethod.Delete,
+                ResourcePath.WithToken(ResourcePath.Of("elections", name), term),
+                force: false,
+                reason,
+                cancellationToken
+            );
 
-    /// <summary>Revokes the leader's lease, even if the leader has just changed. Requires the admin permission.</summary>
+    /// <summary>Revokes the leader's lease without naming its term. Requires the admin permission.</summary>
     /// <param name="name">The election's name.</param>
     /// <param name="reason">The reason to record in the audit log; null for none.</param>
+    /// <param name="force">Whether to depose any leader, even one that has just been elected.</param>
     /// <param name="cancellationToken">Stops waiting for the response.</param>
-    public virtual async Task DeposeAsync(string name, string? reason = null, CancellationToken cancellationToken = default)
-    {
-        string path = ResourcePath.WithQuery(ResourcePath.Of("elections", name), ("reason", reason));
-        CallResult result = await Context().Calls.SendAsync(Call.Change(HttpMethod.Delete, path), cancellationToken).ConfigureAwait(false);
-        result.ThrowIfFailed();
-    }
+    /// <exception cref="LockServiceException">There is a leader and <c>force</c> is false (<c>in-use</c>), or the request failed.</exception>
+    public virtual Task DeposeAsync(
+        string name,
+        string? reason = null,
+        bool force = false,
+        CancellationToken cancellationToken = default
+    ) => Context().Calls.RevokeAsync(HttpMethod.Delete, ResourcePath.Of("elections", name), force, reason, cancellationToken);
 
     /// <summary>Streams the election's state and then its events until cancelled. Reconnects after any outage.</summary>
     public virtual IAsyncEnumerable<ServiceEvent<ElectionReply, ElectionEventReply>> WatchAsync(

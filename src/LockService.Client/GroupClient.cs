@@ -72,10 +72,10 @@ public class GroupClient
     /// <summary>Revokes one membership, and never a later one under the same name. Requires the admin permission.</summary>
     /// <param name="name">The group's name.</param>
     /// <param name="member">The member's name.</param>
-    /// <param name="fencingToken">The member's fencing token.</param>
+    /// <param name="fencingToken">The member's fencing token, or that of one of <see cref="GroupReply.Delays"/> to end only that delay.</param>
     /// <param name="reason">The reason to record in the audit log; null for none.</param>
     /// <param name="cancellationToken">Stops waiting for the response.</param>
-    /// <returns>False if that membership has ended, so that nothing was changed.</returns>
+    /// <returns>False if that membership or delay has ended, so that nothing was changed.</returns>
     public virtual Task<bool> RemoveAsync(
         string name,
         string member,
@@ -86,7 +86,8 @@ public class GroupClient
     {
         ArgumentNullException.ThrowIfNull(member);
         string path = ResourcePath.WithQuery(ResourcePath.Of("groups", name), ("member", member));
-        return Context().Calls.RevokeAsync(HttpMethod.Delete, path, [fencingToken], reason, cancellationToken);
+        return Context()
+            .Calls.RevokeAsync(HttpMethod.Delete, ResourcePath.WithToken(path, fencingToken), force: false, reason, cancellationToken);
     }
 
     /// <summary>Revokes a member's lease, so that its partitions are reassigned. Requires the admin permission.</summary>

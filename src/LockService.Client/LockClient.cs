@@ -3,6 +3,8 @@ using LockService.Client.Calls;
 using LockService.Client.Leasing;
 using LockService.Client.Workers;
 using LockService.Contracts.Locks;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LockService.Client;
 
@@ -15,6 +17,8 @@ public class LockClient
     protected LockClient() { }
 
     internal LockClient(ClientContext context) => _context = context;
+
+    internal ILogger Logger => _context?.Logger ?? NullLogger.Instance;
 
     /// <summary>
     /// Acquires a lock, waiting for up to <see cref="LeaseOptions.Wait"/> (by default without a limit). Waiters are served in arrival
@@ -93,29 +97,73 @@ public class LockClient
     public virtual Task<WaitsReply> GetWaitsAsync(CancellationToken cancellationToken = default) =>
         Context().Calls.ReadAsync<WaitsReply>("/v1/waits", cancellationToken);
 
-    /// <summary>Revokes the leases that carry a fencing token, so that a later holder is never hit. Requires the admin permission.</summary>
+    /// <summary>Revokes one holder's lease, or ends one lock delay. Requires the admin permission.</summary>
+    /// <param name="name">The lock's name.</param>
+    /// <param name="holderId">The id of a holder or a delay, from <see cref="GetAsync"/>.</param>
+    /// <param name="reason">The reason to record in the audit log; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    /// <returns>False if that lease or delay has ended, so that nothing was changed.</returns>
+    public virtual Task<bool> RevokeAsync(
+        string name,
+        string holderId,
+        string? reason = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        Context()
+            .Calls.RevokeAsync(
+                HttpMethod.Delete,
+                ResourcePath.WithHolder(ResourcePath.Of("locks", name), holderId),
+                force: false,
+                reason,
+                cancellationToken
+            );
+
+    /// <summary>Revokes the lease that carries a fencing token, so that a later holder is never hit. Requires the admin permission.</summary>
     /// <param name="name">The lock's name.</param>
     /// <param name="fencingToken">The token of a holder, or of a lock delay to end.</param>
     /// <param name="reason">The reason to record in the audit log; null for none.</param>
     /// <param name="cancellationToken">Stops waiting for the response.</param>
     /// <returns>False if nothing carries the token any more, so that nothing was changed.</returns>
+    /// <exception cref="LockServiceException">Several readers share the token (<see cref="LockErrorCodes.InUse"/>), or the request failed.</exception>
     public virtual Task<bool> ForceReleaseAsync(
         string name,
         long fencingToken,
         string? reason = null,
         CancellationToken cancellationToken = default
-    ) => Context().Calls.RevokeAsync(HttpMethod.Delete, ResourcePath.Of("locks", name), [fencingToken], reason, cancellationToken);
+    ) => ForceReleaseAsync(name, fencingToken, force: false, reason, cancellationToken);
 
-    /// <summary>Revokes the leases of all holders, even of one that has just acquired the lock. Requires the admin permission.</summary>
+    /// <summary>Revokes the lease that carries a fencing token. With <c>force</c>, revokes all readers that share the token.</summary>
+    /// <returns>False if nothing carries the token any more, so that nothing was changed.</returns>
+    public virtual Task<bool> ForceReleaseAsync(
+        string name,
+        long fencingToken,
+        bool force,
+        string? reason = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        Context()
+            .Calls.RevokeAsync(
+                HttpMethod.Delete,
+                ResourcePath.WithToken(ResourcePath.Of("locks", name), fencingToken),
+                force,
+                reason,
+                cancellationToken
+            );
+
+    /// <summary>Frees a lock without naming its holder. Requires the admin permission.</summary>
     /// <param name="name">The lock's name.</param>
     /// <param name="reason">The reason to record in the audit log; null for none.</param>
+    /// <param name="force">Whether to end all leases and lock delays, even the lease of a client that has just acquired the lock.</param>
     /// <param name="cancellationToken">Stops waiting for the response.</param>
-    public virtual async Task ForceReleaseAsync(string name, string? reason = null, CancellationToken cancellationToken = default)
-    {
-        string path = ResourcePath.WithQuery(ResourcePath.Of("locks", name), ("reason", reason));
-        CallResult result = await Context().Calls.SendAsync(Call.Change(HttpMethod.Delete, path), cancellationToken).ConfigureAwait(false);
-        result.ThrowIfFailed();
-    }
+    /// <exception cref="LockServiceException">
+    /// The lock is held or delayed and <c>force</c> is false (<see cref="LockErrorCodes.InUse"/>), or the request failed.
+    /// </exception>
+    public virtual Task ForceReleaseAsync(
+        string name,
+        string? reason = null,
+        bool force = false,
+        CancellationToken cancellationToken = default
+    ) => Context().Calls.RevokeAsync(HttpMethod.Delete, ResourcePath.Of("locks", name), force, reason, cancellationToken);
 
     /// <summary>Checks whether the lock is currently held with this fencing token.</summary>
     public virtual async Task<bool> VerifyAsync(string name, long fencingToken, CancellationToken cancellationToken = default)

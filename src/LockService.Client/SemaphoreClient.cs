@@ -2,6 +2,8 @@ using System.Runtime.CompilerServices;
 using LockService.Client.Calls;
 using LockService.Client.Leasing;
 using LockService.Contracts.Semaphores;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LockService.Client;
 
@@ -14,6 +16,8 @@ public class SemaphoreClient
     protected SemaphoreClient() { }
 
     internal SemaphoreClient(ClientContext context) => _context = context;
+
+    internal ILogger Logger => _context?.Logger ?? NullLogger.Instance;
 
     /// <summary>
     /// Acquires permits atomically, waiting for up to <see cref="LeaseOptions.Wait"/> (by default without a limit). Waiters are served in
@@ -53,20 +57,58 @@ public class SemaphoreClient
         return result.Read<SemaphoreReply>();
     }
 
-    /// <summary>Revokes the leases that carry a fencing token. The other holders keep their permits. Requires the admin permission.</summary>
+    /// <summary>Revokes one holder's permits. The other holders keep theirs. Requires the admin permission.</summary>
+    /// <param name="name">The semaphore's name.</param>
+    /// <param name="holderId">The id of a holder or a delay, from <see cref="GetAsync"/>.</param>
+    /// <param name="reason">The reason to record in the audit log; null for none.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    /// <returns>False if that lease or delay has ended, so that nothing was changed.</returns>
+    public virtual Task<bool> RevokeAsync(
+        string name,
+        string holderId,
+        string? reason = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        Context()
+            .Calls.RevokeAsync(
+                HttpMethod.Post,
+                ResourcePath.WithHolder(RevocationPath(name), holderId),
+                force: false,
+                reason,
+                cancellationToken
+            );
+
+    /// <summary>Revokes the lease that carries a fencing token. The other holders keep their permits. Requires the admin permission.</summary>
     /// <param name="name">The semaphore's name.</param>
     /// <param name="fencingToken">The holder's fencing token.</param>
     /// <param name="reason">The reason to record in the audit log; null for none.</param>
     /// <param name="cancellationToken">Stops waiting for the response.</param>
     /// <returns>False if no holder has the token any more, so that nothing was changed.</returns>
+    /// <exception cref="LockServiceException">Several holders share the token (<see cref="SemaphoreErrorCodes.InUse"/>), or the request failed.</exception>
     public virtual Task<bool> RevokeAsync(
         string name,
         long fencingToken,
         string? reason = null,
         CancellationToken cancellationToken = default
+    ) => RevokeAsync(name, fencingToken, force: false, reason, cancellationToken);
+
+    /// <summary>Revokes the lease that carries a fencing token. With <c>force</c>, revokes all holders that share the token.</summary>
+    /// <returns>False if no holder has the token any more, so that nothing was changed.</returns>
+    public virtual Task<bool> RevokeAsync(
+        string name,
+        long fencingToken,
+        bool force,
+        string? reason = null,
+        CancellationToken cancellationToken = default
     ) =>
         Context()
-            .Calls.RevokeAsync(HttpMethod.Post, $"{ResourcePath.Of("semaphores", name)}/revoke", [fencingToken], reason, cancellationToken);
+            .Calls.RevokeAsync(
+                HttpMethod.Post,
+                ResourcePath.WithToken(RevocationPath(name), fencingToken),
+                force,
+                reason,
+                cancellationToken
+            );
 
     /// <summary>Deletes a semaphore.</summary>
     /// <param name="name">The semaphore's name.</param>
@@ -112,6 +154,8 @@ public class SemaphoreClient
     ) =>
         Context()
             .Events.WatchAsync<SemaphoreReply, SemaphoreEventReply>($"{ResourcePath.Of("semaphores", name)}/events", cancellationToken);
+
+    internal static string RevocationPath(string name) => $"{ResourcePath.Of("semaphores", name)}/revoke";
 
     private static async Task<PermitHandle?> AcquireAsync(
         ClientContext context,

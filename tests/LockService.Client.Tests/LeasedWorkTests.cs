@@ -37,7 +37,7 @@ public sealed class LeasedWorkTests(ServiceFixture service) : IClassFixture<Serv
     {
         Task running = _client.Locks.WithLockAsync(_name, async (_, stop) =>
         {
-            await _client.Locks.ForceReleaseAsync(_name, cancellationToken: CancellationToken.None);
+            await _client.Locks.ForceReleaseAsync(_name, force: true, cancellationToken: CancellationToken.None);
             await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, stop).ConfigureAwait(onCancellation);
         });
 
@@ -73,7 +73,7 @@ public sealed class LeasedWorkTests(ServiceFixture service) : IClassFixture<Serv
             if (firstTerm == 0)
             {
                 firstTerm = leadership.Term;
-                await _client.Elections.DeposeAsync(_name, cancellationToken: CancellationToken.None);
+                await _client.Elections.DeposeAsync(_name, force: true, cancellationToken: CancellationToken.None);
                 await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, stop);
             }
 

@@ -254,7 +254,7 @@ public sealed class LockClientTests(ServiceFixture service) : IClassFixture<Serv
         await using LockServiceClient client = service.NewClient();
         await using LockHandle held = await client.Locks.AcquireAsync("broken");
 
-        await client.Locks.ForceReleaseAsync("broken", "a test");
+        await client.Locks.ForceReleaseAsync("broken", "a test", force: true);
 
         await Eventually.TrueAsync("the holder is notified", () => held.Lost.IsCancellationRequested);
         Assert.Equal(TimeSpan.Zero, held.Remaining > TimeSpan.Zero ? held.Remaining : TimeSpan.Zero);
@@ -274,10 +274,10 @@ public sealed class LockClientTests(ServiceFixture service) : IClassFixture<Serv
             await client.Semaphores.TryAcquireAsync("taken:permits", new PermitOptions { Limit = 1, Ttl = day.Ttl })
         )!;
 
-        await client.Locks.ForceReleaseAsync("taken:one");
+        await client.Locks.ForceReleaseAsync("taken:one", force: true);
         await Eventually.TrueAsync("the holder of one lock knows", () => one.Lost.IsCancellationRequested);
         service.Link.Cut();
-        await client.Locks.ForceReleaseAsync("taken:two");
+        await client.Locks.ForceReleaseAsync("taken:two", force: true);
         await Eventually.TrueAsync("the holder of another lock knows, although the stream was cut", () => two.Lost.IsCancellationRequested);
 
         Assert.True(kept.IsHeld && permit.IsHeld);

@@ -128,7 +128,7 @@ public sealed class ReadmeTests(ServiceFixture service) : IClassFixture<ServiceF
                 case 1:
                     throw new IOException();
                 case 2:
-                    await client.Locks.ForceReleaseAsync("report", cancellationToken: CancellationToken.None);
+                    await client.Locks.ForceReleaseAsync("report", force: true, cancellationToken: CancellationToken.None);
                     await Eventually.TrueAsync("the loss is signalled", () => lost.IsCancellationRequested);
                     break;
             }

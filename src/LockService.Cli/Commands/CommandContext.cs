@@ -26,9 +26,6 @@ internal sealed class CommandContext(ParseResult parsed, LockServiceClient clien
     /// <param name="state">A sentence that describes the resource as it is now.</param>
     internal static LockServiceException Changed(string state) => new(LocalProblems.PreconditionFailed($"Nothing was changed: {state}"));
 
-    internal static InvalidOperationException InstanceTooOld() =>
-        new("nothing was changed: the instance is too old to check what this command would hit. Pass the --url of an upgraded instance.");
-
     internal T Get<T>(Argument<T> argument) => parsed.GetValue(argument)!;
 
     internal T Get<T>(Option<T> option) => parsed.GetValue(option)!;

@@ -81,6 +81,7 @@ internal static class ElectionCommand
         {
             s_name,
             term,
+            Holder.ForceOption,
             CommonOptions.Reason,
         };
         return command.Writes(async context =>
@@ -95,9 +96,12 @@ internal static class ElectionCommand
             );
             Holder[] deposed = await revocation.RunAsync(context, context.Get(term));
             ErrorOutput.Write(
-                deposed is [var former]
-                    ? $"deposed {former.Owner} as the leader of {name} in term {former.Token}."
-                    : $"{name} had no leader."
+                deposed switch
+                {
+                    [] => $"{name} had no leader.",
+                    [{ Token: { } ended } former] => $"deposed {former.Owner} as the leader of {name} in term {ended}.",
+                    _ => $"deposed any leader of {name}.",
+                }
             );
         });
     }

@@ -23,7 +23,7 @@ internal static class GroupCommand
         Argument<string> member = CommonOptions.Name("member");
         Option<long?> token = Holder.CreateOption(
             "--fencing-token",
-            "Remove the member only if it has this token, as 'group get' shows it. Default: its current token."
+            "Remove the member only if it has this token, as 'group get' shows it. A partition delay's token ends only that delay."
         );
         var command = new CliCommand(
             "remove-member",
@@ -41,14 +41,32 @@ internal static class GroupCommand
         {
             string name = context.Get(group);
             string wanted = context.Get(member);
+            IEnumerable<PartitionDelayReply> DelaysOf(GroupReply state) => (state.Delays ?? []).Where(delay => delay.Member == wanted);
+
+            IEnumerable<Holder> HoldersOf(GroupReply state) =>
+                [
+                    .. state.Members.Where(found => found.Member == wanted).Select(found => new Holder(wanted, found.FencingToken)),
+                    .. DelaysOf(state)
+                        .Where(delay => delay.FencingToken == context.Get(token))
+                        .Select(delay => new Holder(wanted, delay.FencingToken) { IsDelay = true }),
+                ];
+
             var revocation = new Revocation<GroupReply>(
                 $"The name {wanted} in {name}",
                 HttpMethod.Delete,
                 ResourcePath.WithQuery(ResourcePath.Of("groups", name), ("member", wanted)),
                 () => context.Client.Groups.GetAsync(name),
-                state => state.Members.Where(found => found.Member == wanted).Select(found => new Holder(wanted, found.FencingToken))
+                HoldersOf
             );
             Holder[] removed = await revocation.RunAsync(context, context.Get(token));
+            foreach (PartitionDelayReply delay in DelaysOf(await context.Client.Groups.GetAsync(name)))
+            {
+                ErrorOutput.Write(
+                    $"the partitions of a replaced {wanted} stay unassigned for {ResourceKind.Time(delay.RemainingMs)}. "
+                        + $"If that process has stopped, pass --fencing-token {delay.FencingToken}."
+                );
+            }
+
             if (removed.Length == 0)
             {
                 throw CommandContext.NotFound($"The group '{name}' has no member '{wanted}'.");

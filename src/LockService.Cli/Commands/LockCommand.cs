@@ -124,17 +124,19 @@ internal static class LockCommand
     {
         Option<long?> token = Holder.CreateOption(
             "--fencing-token",
-            "Revoke only the leases with this token, as 'lock get' shows it. Default: the current holders."
+            "Revoke only the lease with this token. Readers that were granted the lock together share a token, and need --holder-id."
         );
         var command = new CliCommand(
             "force-release",
-            "Revoke the leases of a lock's holders, or end its lock delay. If the lock has changed hands, nothing is revoked, and lockctl "
-                + "exits with 125.",
-            "lockctl lock force-release report --fencing-token 17 --reason 'it hangs'"
+            "Revoke the leases of a lock's holders, or end its lock delay. By default these are the holders that lockctl has just read. "
+                + "If the lock has changed hands, nothing is revoked, and lockctl exits with 125.",
+            "lockctl lock force-release report --holder-id 5c1e0b7a9d3f2e48 --reason hung"
         )
         {
             s_name,
+            Holder.IdOption,
             token,
+            Holder.ForceOption,
             CommonOptions.Reason,
         };
         return command.Writes(async context =>
@@ -152,24 +154,20 @@ internal static class LockCommand
                 revoked switch
                 {
                     [] => $"{name} was not held.",
-                    [{ Owner: null }, ..] => $"ended the lock delay of {name}.",
+                    [{ IsDelay: true }, ..] => $"ended the lock delay of {name}.",
                     _ => $"revoked {name} from {Holder.Describe(revoked)}.",
                 }
             );
         });
     }
 
-    /// <summary>A lock delay comes last.</summary>
-    private static List<Holder> HoldersOf(LockReply state)
-    {
-        List<Holder> holders = [.. state.Holders.Select(holder => new Holder(holder.Owner, holder.FencingToken))];
-        if (state.LockDelayRemainingMs is not null)
-        {
-            holders.AddRange(state.LockDelayTokens?.Select(token => new Holder(null, token)) ?? [new Holder(null, null)]);
-        }
-
-        return holders;
-    }
+    private static IEnumerable<Holder> HoldersOf(LockReply state) =>
+        state
+            .Holders.Select(holder => new Holder(holder.Owner, holder.FencingToken, holder.HolderId)
+            {
+                IsForeign = holder.RemainingMs is null,
+            })
+            .Concat(Holder.Of(state.Delays));
 
     private static string PathOf(CommandContext context, string action) => $"{ResourcePath.Of("locks", context.Get(s_name))}/{action}";
 }

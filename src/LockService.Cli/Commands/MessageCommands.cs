@@ -21,9 +21,6 @@ internal static class MessageCommands
 
     internal static Command[] Create() => [Messages(), Revoke(), Reschedule(), DeleteMessage()];
 
-    /// <summary>The consumer of a leased message. An older instance names it only in the history.</summary>
-    internal static string OwnerOf(QueueMessageReply message) => message.Owner ?? LastDeliveryOf(message)?.Owner ?? "";
-
     private static CliCommand Messages()
     {
         var state = new Option<string>("--state") { Description = "ready, delayed, leased or dead.", DefaultValueFactory = _ => "ready" };
@@ -64,7 +61,7 @@ internal static class MessageCommands
         ];
         if (state == "leased")
         {
-            columns.Add(new("held by", OwnerOf));
+            columns.Add(new("held by", message => message.Owner ?? ""));
             columns.Add(new("held for", message => ResourceKind.Time(message.HeldMs)));
         }
 
@@ -96,10 +93,9 @@ internal static class MessageCommands
 
             Call? CreateCall(QueueMessageReply message)
             {
-                owner = OwnerOf(message);
-                string version = message.Version ?? throw CommandContext.InstanceTooOld();
-                bool isExpected = message.State == "leased" && version == (context.Get(s_ifVersion) ?? version);
-                return isExpected ? Call.Change(HttpMethod.Post, PathOf(context, "/revoke", version)) : null;
+                owner = message.Owner ?? "";
+                bool isExpected = message.State == "leased" && message.Version == (context.Get(s_ifVersion) ?? message.Version);
+                return isExpected ? Call.Change(HttpMethod.Post, PathOf(context, "/revoke", message.Version)) : null;
             }
         });
 
@@ -182,7 +178,7 @@ internal static class MessageCommands
 
     private static string Describe(QueueMessageReply message)
     {
-        string state = message.State == "leased" ? $"leased to {OwnerOf(message)}" : message.State;
+        string state = message.State == "leased" ? $"leased to {message.Owner}" : message.State;
         return $"The message {message.MessageId} is now {state}, with version {message.Version}.";
     }
 

@@ -134,7 +134,7 @@ internal static class QueueAdminCommands
         return ConditionalChange.SendAsync(
             context,
             () => ReadAsync(context, context.Get(s_queue)),
-            queue => count(queue) == expected ? createCall(queue.AsOf ?? throw CommandContext.InstanceTooOld()) : null,
+            queue => count(queue) == expected ? createCall(queue.AsOf ?? "") : null,
             queue =>
                 $"The queue '{queue.Name}' now has {queue.Ready} ready, {queue.Delayed} delayed, {queue.Leased} leased and "
                 + $"{queue.DeadLettered} dead messages."

@@ -1,7 +1,5 @@
 using System.CommandLine;
 using LockService.Cli.Output;
-using LockService.Client.Calls;
-using LockService.Contracts;
 using LockService.Contracts.Queues;
 
 namespace LockService.Cli.Commands;
@@ -66,52 +64,37 @@ internal static class QueueSettingsCommands
             s_window,
         }.Writes(SetAsync);
 
-    /// <summary>An older instance resets the settings that a request omits, so the request has all of them, on the condition that none has changed.</summary>
     private static async Task SetAsync(CommandContext context)
     {
         string name = context.Get(s_queue);
-        string path = ResourcePath.Of("queues", name);
-        CallResult read = await context.Client.Calls.SendAsync(Call.Get(path), CancellationToken.None);
-        QueueSettingsReply? current = read.SucceededUnless(ErrorCodes.NotFound) ? read.Read<QueueReply>().Settings : null;
-        Call call = Call.Post(path, Merge(context, current)) with
-        {
-            Method = HttpMethod.Put,
-            Header = current is null ? ("If-None-Match", "*") : ("If-Match", read.Headers!.ETag!.Tag),
-        };
-        CallResult result = await context.Client.Calls.SendAsync(call, CancellationToken.None);
-        if (!result.SucceededUnless(ErrorCodes.PreconditionFailed))
-        {
-            await PrintAsync(context, await QueueAdminCommands.ReadAsync(context, name));
-            throw CommandContext.Changed($"Another client has just changed the settings of '{name}'.");
-        }
-
-        await PrintAsync(context, result.Read<QueueReply>());
-        if (current is null)
+        bool isNew = await context.Client.Queues.GetAsync(name) is null;
+        await PrintAsync(context, await context.Client.Queues.SetAsync(name, GivenSettings(context)));
+        if (isNew)
         {
             ErrorOutput.Write($"created the queue {name}.");
         }
     }
 
-    private static SetQueueRequest Merge(CommandContext context, QueueSettingsReply? current) =>
+    private static SetQueueRequest GivenSettings(CommandContext context) =>
         new()
         {
-            MaxLength = context.Get(s_maxLength) ?? current?.MaxLength,
-            MaxDeliveries = context.Get(s_maxDeliveries) ?? current?.MaxDeliveries,
-            BackoffMs = (long?)context.Get(s_backoff).IfGiven?.TotalMilliseconds ?? current?.BackoffMs,
-            MaxBackoffMs = (long?)context.Get(s_maxBackoff).IfGiven?.TotalMilliseconds ?? current?.MaxBackoffMs,
+            MaxLength = context.Get(s_maxLength),
+            MaxDeliveries = context.Get(s_maxDeliveries),
+            BackoffMs = (long?)context.Get(s_backoff).IfGiven?.TotalMilliseconds,
+            MaxBackoffMs = (long?)context.Get(s_maxBackoff).IfGiven?.TotalMilliseconds,
             OnDeadLetter = context.Get(s_onDeadLetter) switch
             {
                 "stop" => DeadLetterEffect.Stop,
                 "continue" => DeadLetterEffect.Continue,
-                _ => current?.OnDeadLetter,
+                _ => null,
             },
             Deduplicate = context.Get(s_deduplicate) switch
             {
                 "window" => DeduplicationScope.Window,
                 "until-acked" => DeduplicationScope.UntilAcked,
-                _ => current?.Deduplicate,
+                _ => null,
             },
-            DeduplicationWindowMs = (long?)context.Get(s_window).IfGiven?.TotalMilliseconds ?? current?.DeduplicationWindowMs,
+            DeduplicationWindowMs = (long?)context.Get(s_window).IfGiven?.TotalMilliseconds,
         };
 
     private static async Task PrintAsync(CommandContext context, QueueReply queue)

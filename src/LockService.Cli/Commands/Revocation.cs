@@ -1,21 +1,19 @@
-using System.CommandLine;
-using LockService.Cli.Output;
 using LockService.Client;
 using LockService.Client.Calls;
-using LockService.Contracts;
+using LockService.Contracts.Locks;
 
 namespace LockService.Cli.Commands;
 
 /// <summary>
-/// Revokes leases by their fencing tokens. The stuck holder may finish at any moment, and a revocation without a token would then hit the
-/// next holder. So no request is ever sent without one, not even to an instance that is too old to accept it.
+/// Revokes leases by their holder ids or fencing tokens. The stuck holder may finish at any moment, and a revocation that names no lease
+/// would then hit the next holder. So only <c>--force</c> sends one.
 /// </summary>
 /// <typeparam name="TState">The resource's state.</typeparam>
 /// <param name="Name">The resource's name, for messages.</param>
 /// <param name="Method">The revocation's HTTP method.</param>
 /// <param name="Path">The revocation's path.</param>
 /// <param name="ReadAsync">Reads the resource.</param>
-/// <param name="HoldersOf">Lists the leases that the command may revoke.</param>
+/// <param name="HoldersOf">Lists the leases and delays that the command may end.</param>
 internal sealed record Revocation<TState>(
     string Name,
     HttpMethod Method,
@@ -24,115 +22,124 @@ internal sealed record Revocation<TState>(
     Func<TState, IEnumerable<Holder>> HoldersOf
 )
 {
-    /// <summary>The service accepts this many tokens in one request, and a state lists at most this many holders.</summary>
-    private const int MaxTokens = 100;
+    /// <summary>A state lists at most this many holders and this many delays, and a request can name as many.</summary>
+    private const int PageSize = 100;
 
-    /// <summary>Revokes the leases with the given token, or else those that exist now. With <c>--json</c>, prints the state that it read last.</summary>
-    /// <returns>The revoked holders; none if the resource has no holder.</returns>
+    /// <summary>Twice what the most holders of a resource need. Readers that keep arriving could otherwise keep the command running.</summary>
+    private const int MaxPages = 100;
+
+    /// <summary>Ends the leases that the options name, or else those that exist now. With <c>--json</c>, prints a state that it has read.</summary>
+    /// <returns>What was ended; nothing if the resource has no holder.</returns>
     /// <exception cref="LockServiceException">The resource has only other holders, or the request failed.</exception>
+    /// <exception cref="InvalidOperationException">Only some of the leases were revoked.</exception>
     internal async Task<Holder[]> RunAsync(CommandContext context, long? token)
     {
-        List<Holder> revoked = [];
-        TState state = token is null ? await ReadLastPageAsync(context, revoked) : await ReadAsync();
-        Holder[] holders = [.. Remaining(state, revoked).Where(holder => token is null || holder.Token == token)];
-        if (token is not null && holders.Length == 0)
+        string? id = context.Get(Holder.IdOption);
+        if (id is not null && token is not null)
         {
-            // The state lists only the first holders.
-            holders = [new Holder("its holder", token)];
+            throw new ArgumentException("--holder-id cannot be combined with --fencing-token.");
         }
 
-        if (holders.Length > 0 && await TryRevokeAsync(context, holders))
+        if (id is null && token is null && context.Get(Holder.ForceOption))
         {
-            context.Print(state);
-            return [.. revoked, .. holders];
+            // No read comes first, because the record may be unreadable.
+            await TryRevokeAsync(context, Path);
+            TState after = await ReadAsync();
+            context.Print(after);
+            Holder[] all = [new("all its holders", Token: null)];
+            ThrowIfAny([.. HoldersOf(after).Where(holder => holder.IsForeign)], all);
+            return all;
         }
 
-        if (holders.Length > 0)
-        {
-            state = await ReadAsync();
-        }
-
+        TState state = await ReadAsync();
         context.Print(state);
-        ThrowIfHeld(state, revoked);
-        return [.. revoked];
+        if (id is null && token is null)
+        {
+            return await RevokeCurrentAsync(context, state);
+        }
+
+        var wanted = new Holder("its holder or delay", token, id);
+        if (!await TryRevokeAsync(context, wanted.AddTo(Path)))
+        {
+            ThrowIfAny([.. HoldersOf(await ReadAsync())], revoked: []);
+            return [];
+        }
+
+        // The state lists only the first holders.
+        return [.. HoldersOf(state).Where(holder => id is null ? holder.Token == token : holder.Id == id).DefaultIfEmpty(wanted)];
+    }
+
+    private async Task<Holder[]> RevokeCurrentAsync(CommandContext context, TState state)
+    {
+        // The delays come first, so that those which the revocations start are spared.
+        Holder[] delays = await RevokePagesAsync(context, state, holder => holder.IsDelay);
+        Holder[] leases = await RevokePagesAsync(context, state, holder => !holder.IsDelay && !holder.IsForeign);
+        Holder[] revoked = [.. leases, .. delays];
+        if (revoked.Length == 0)
+        {
+            ThrowIfAny([.. HoldersOf(await ReadAsync())], revoked);
+        }
+
+        ThrowIfAny([.. HoldersOf(state).Where(holder => holder.IsForeign)], revoked);
+        return revoked;
     }
 
     /// <summary>
-    /// Revokes holders until the state lists all that remain. The first holder is spared meanwhile: as long as it holds, the resource cannot
+    /// Revokes pages until the state lists all that remain. The first holder is spared meanwhile: as long as it holds, the resource cannot
     /// change hands, so the next read shows no successor.
     /// </summary>
-    private async Task<TState> ReadLastPageAsync(CommandContext context, List<Holder> revoked)
+    private async Task<Holder[]> RevokePagesAsync(CommandContext context, TState state, Func<Holder, bool> isWanted)
     {
-        TState state = await ReadAsync();
-        while (Remaining(state, revoked).Take(MaxTokens).ToArray() is { Length: MaxTokens } page)
+        List<Holder> revoked = [];
+        Holder[] page = [.. HoldersOf(state).Where(isWanted)];
+        for (int pages = 1; page.Length >= PageSize; pages++)
         {
-            if (await TryRevokeAsync(context, page[1..]))
+            Holder spared = page[0];
+            await RevokeAsync(page[1..]);
+            page = [.. HoldersOf(await ReadAsync()).Where(isWanted)];
+            if (!page.Contains(spared) || pages == MaxPages)
             {
-                revoked.AddRange(page[1..]);
-            }
-
-            state = await ReadAsync();
-            if (!HoldersOf(state).Contains(page[0]))
-            {
-                ThrowIfHeld(state, revoked);
+                ThrowIfAny(page, [.. revoked]);
             }
         }
 
-        return state;
+        await RevokeAsync(page);
+        return [.. revoked];
+
+        async Task RevokeAsync(Holder[] holders)
+        {
+            if (holders.Length > 0 && await TryRevokeAsync(context, holders.Aggregate(Path, (path, holder) => holder.AddTo(path))))
+            {
+                revoked.AddRange(holders);
+            }
+        }
     }
 
-    /// <summary>Leaves out the lock delays that this command's own revocations have started.</summary>
-    private IEnumerable<Holder> Remaining(TState state, List<Holder> revoked) =>
-        HoldersOf(state).Where(holder => !revoked.Exists(former => former.Token == holder.Token));
-
-    private void ThrowIfHeld(TState state, List<Holder> revoked)
+    private void ThrowIfAny(Holder[] remaining, Holder[] revoked)
     {
-        Holder[] others = [.. Remaining(state, revoked)];
-        if (others.Length == 0)
+        if (remaining.Length == 0)
         {
             return;
         }
 
-        string held = $"{Name} is now held by {Holder.Describe(others)}.";
-        throw revoked.Count == 0
+        string held = $"{Name} is now held by {Holder.Describe(remaining)}.";
+        throw revoked.Length == 0
             ? CommandContext.Changed(held)
-            : new InvalidOperationException($"revoked {revoked.Count} leases, but {held}");
+            : new InvalidOperationException($"revoked {Holder.Describe(revoked)}, but {held}");
     }
 
-    private async Task<bool> TryRevokeAsync(CommandContext context, Holder[] holders)
+    private async Task<bool> TryRevokeAsync(CommandContext context, string path)
     {
-        long[] tokens = [.. holders.Select(holder => holder.Token ?? throw CommandContext.InstanceTooOld()).Distinct()];
         try
         {
-            return await context.Client.Calls.RevokeAsync(Method, Path, tokens, context.Get(CommonOptions.Reason), CancellationToken.None);
+            bool force = context.Get(Holder.ForceOption);
+            return await context.Client.Calls.RevokeAsync(Method, path, force, context.Get(CommonOptions.Reason), CancellationToken.None);
         }
-        catch (LockServiceException e)
-            when (e.Code == ErrorCodes.InvalidRequest && e.Message.Contains("fencingToken", StringComparison.Ordinal))
+        catch (LockServiceException e) when (e.Code == LockErrorCodes.InUse)
         {
-            throw CommandContext.InstanceTooOld();
+            string detail =
+                $"Nothing was changed: several holders of {Name} share that token. Pass one's --holder-id, or add --force for all.";
+            throw new LockServiceException(e.Problem with { Detail = detail });
         }
-    }
-}
-
-/// <summary>A lease to revoke.</summary>
-/// <param name="Owner">The holder's name; null for a lock delay.</param>
-/// <param name="Token">The fencing token; null if the instance is too old to report it.</param>
-internal sealed record Holder(string? Owner, long? Token)
-{
-    internal static string Describe(IEnumerable<Holder> holders) =>
-        HolderFormatter.Name(holders.Select(holder => $"{holder.Owner ?? "a lock delay"} (token {holder.Token})"));
-
-    /// <summary>Creates the option that names the lease to revoke.</summary>
-    internal static Option<long?> CreateOption(string name, string description)
-    {
-        var option = new Option<long?>(name) { Description = description, HelpName = "number" };
-        option.Validators.Add(result =>
-        {
-            if (result.Tokens is [var token] && !(long.TryParse(token.Value, out long number) && number > 0))
-            {
-                result.AddError($"{name} must be a positive number, but is '{token.Value}'.");
-            }
-        });
-        return option;
     }
 }

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using LockService.Cli.Output;
 using LockService.Client;
-using LockService.Client.Calls;
 using LockService.Contracts.Semaphores;
 
 namespace LockService.Cli.Commands;
@@ -65,29 +64,41 @@ internal static class SemaphoreCommand
 
     private static CliCommand Revoke()
     {
-        Option<long?> token = Holder.CreateOption("--fencing-token", "The holder's token, as 'semaphore get' shows it.");
-        token.Required = true;
+        Option<long?> token = Holder.CreateOption(
+            "--fencing-token",
+            "Revoke the holder with this token. Holders that were granted permits together share a token, and need --holder-id."
+        );
         var command = new CliCommand(
             "revoke",
-            "Revoke one holder's permits. The other holders keep theirs.",
-            "lockctl semaphore revoke licences --fencing-token 17"
+            "Revoke one holder's permits. The other holders keep theirs, unless --force revokes all that share a token.",
+            "lockctl semaphore revoke licences --holder-id 5c1e0b7a9d3f2e48"
         )
         {
             s_name,
+            Holder.IdOption,
             token,
+            Holder.ForceOption,
             CommonOptions.Reason,
         };
         return command.Writes(async context =>
         {
+            if (context.Get(Holder.IdOption) is null && context.Get(token) is null)
+            {
+                throw new ArgumentException("name the holder with --holder-id or --fencing-token, as 'semaphore get' shows them.");
+            }
+
             string name = context.Get(s_name);
             var revocation = new Revocation<SemaphoreReply>(
                 name,
                 HttpMethod.Post,
-                $"{ResourcePath.Of("semaphores", name)}/revoke",
+                SemaphoreClient.RevocationPath(name),
                 async () =>
                     await context.Client.Semaphores.GetAsync(name)
                     ?? throw CommandContext.NotFound($"The semaphore '{name}' does not exist."),
-                state => state.Holders.Select(holder => new Holder(holder.Owner, holder.FencingToken))
+                state =>
+                    state
+                        .Holders.Select(holder => new Holder(holder.Owner, holder.FencingToken, holder.HolderId))
+                        .Concat(Holder.Of(state.Delays))
             );
             Holder[] revoked = await revocation.RunAsync(context, context.Get(token));
             ErrorOutput.Write(revoked is [] ? $"{name} was not held." : $"revoked {name} from {Holder.Describe(revoked)}.");

@@ -31,9 +31,7 @@ internal static class WaitsCommand
 
         context.PrintDetails(
             ["lock", "waiter", "waiting for", "blocked by", "which"],
-            waits.Items.Select(wait =>
-                new[] { wait.Lock, wait.Waiter, ResourceKind.Time(wait.WaitingMs), wait.Blocker, wait.Holds ? "holds it" : "waits ahead" }
-            )
+            waits.Items.Select(wait => new[] { wait.Lock, wait.Waiter, ResourceKind.Time(wait.WaitingMs), wait.Blocker, RoleOf(wait) })
         );
         context.PrintDetails(["possible deadlock"], waits.Deadlocks.Select(cycle => new[] { string.Join(" -> ", cycle) }));
         context.PrintDetails(
@@ -45,4 +43,12 @@ internal static class WaitsCommand
             ErrorOutput.Write(Truncated);
         }
     }
+
+    private static string RoleOf(WaitReply wait) =>
+        wait switch
+        {
+            { LockDelay: true } => "left a lock delay",
+            { Holds: true } => "holds it",
+            _ => "waits ahead",
+        };
 }

@@ -31,12 +31,19 @@ internal sealed record ResourceKind(
     internal static ResourceKind Locks { get; } =
         new(
             "lock",
-            ["lock", "held by", "token", "held for", "expires in", "waiting"],
+            ["lock", "held by", "token", "held for", "expires in", "waiting", "holder id"],
             (client, prefix, isOneLevel) =>
                 RowsOf(client.Locks.ListAsync(prefix), isOneLevel, state =>
                     Row.Of(
                         state,
-                        CellsOf(state.Name, state.Holders, Number(state.QueueLength), state.LockDelayRemainingMs, state.LockDelayTokens)
+                        CellsOf(
+                            state.Name,
+                            state.Holders,
+                            Number(state.QueueLength),
+                            state.HolderCount,
+                            state.Delays,
+                            state.LockDelayTokens
+                        )
                     )
                 ),
             async (client, name) =>
@@ -44,7 +51,7 @@ internal sealed record ResourceKind(
                 var state = await client.Locks.GetAsync(name);
                 return Row.Of(
                     state,
-                    CellsOf(state.Name, state.Holders, WaitersOf(state), state.LockDelayRemainingMs, state.LockDelayTokens)
+                    CellsOf(state.Name, state.Holders, WaitersOf(state), state.HolderCount, state.Delays, state.LockDelayTokens)
                 );
             },
             (client, name) =>
@@ -62,7 +69,7 @@ internal sealed record ResourceKind(
     internal static ResourceKind Semaphores { get; } =
         new(
             "semaphore",
-            ["semaphore", "available", "limit", "held by", "waiting", "token"],
+            ["semaphore", "available", "limit", "held by", "waiting", "token", "holder id"],
             (client, prefix, isOneLevel) => RowsOf(client.Semaphores.ListAsync(prefix), isOneLevel, RowOf),
             async (client, name) =>
             {
@@ -161,40 +168,43 @@ internal sealed record ResourceKind(
         string name,
         IReadOnlyList<HolderReply> holders,
         string waiting,
-        long? delayMs,
+        int? holderCount,
+        IReadOnlyList<DelayReply>? delays,
         IReadOnlyList<long>? delayTokens
     )
     {
-        if (holders.Count == 0 && delayMs is not null)
-        {
-            return [name, "(lock delay)", Lines((delayTokens ?? []).Select(Number)), "", Time(delayMs), waiting];
-        }
-
+        delays ??= [];
         return
         [
             name,
-            Lines(holders.Select(holder => OwnerOf(holder.Owner, holder.Mode))),
-            Lines(holders.Select(holder => Number(holder.FencingToken))),
+            Lines([
+                .. holders.Select(holder => OwnerOf(holder.Owner, holder.Mode)),
+                .. delays.Select(_ => "(lock delay)"),
+                .. More(holderCount - holders.Count),
+            ]),
+            Lines(
+                holders.Select(holder => holder.FencingToken).Concat(delayTokens?.Count == delays.Count ? delayTokens : []).Select(Number)
+            ),
             Lines(holders.Select(holder => TimeSince(holder.AcquiredAt))),
-            Lines(holders.Select(holder => Time(holder.RemainingMs))),
+            Lines([.. holders.Select(holder => Time(holder.RemainingMs)), .. delays.Select(delay => Time(delay.RemainingMs))]),
             waiting,
+            Lines([.. holders.Select(holder => holder.HolderId ?? ""), .. delays.Select(delay => delay.HolderId)]),
         ];
     }
 
     /// <summary>Names the first waiters in the order in which they will be served, with the time that each has waited.</summary>
     private static string WaitersOf(LockReply state)
     {
-        List<string> lines =
+        string[] named =
         [
             .. state.Waiters.Take(MaxNamedWaiters).Select(waiter => $"{OwnerOf(waiter.Owner, waiter.Mode)} for {Time(waiter.WaitingMs)}"),
         ];
-        if (state.QueueLength > lines.Count)
-        {
-            lines.Add($"and {Number(state.QueueLength - lines.Count)} more");
-        }
-
-        return Lines(lines);
+        return Lines([.. named, .. More(state.QueueLength - named.Length)]);
     }
+
+    private static string[] More(long? unlisted) => unlisted > 0 ? [$"and {Number(unlisted.Value)} more"] : [];
+
+    private static string DelayOf(string owner, long remainingMs) => $"(delay after {owner}: {Time(remainingMs)})";
 
     private static string OwnerOf(string owner, LockMode mode) => mode == LockMode.Shared ? $"{owner} (shared)" : owner;
 
@@ -222,9 +232,17 @@ internal sealed record ResourceKind(
             semaphore.Name,
             Number(semaphore.Available),
             Number(semaphore.Limit),
-            Lines(semaphore.Holders.Select(holder => $"{holder.Owner} ({holder.Permits})")),
+            Lines([
+                .. semaphore.Holders.Select(holder => $"{holder.Owner} ({holder.Permits})"),
+                .. (semaphore.Delays ?? []).Select(delay => DelayOf(delay.Owner, delay.RemainingMs)),
+                .. More(semaphore.HolderCount - semaphore.Holders.Count),
+            ]),
             Number(semaphore.QueueLength),
-            Lines(semaphore.Holders.Select(holder => Number(holder.FencingToken)))
+            Lines(semaphore.Holders.Select(holder => Number(holder.FencingToken))),
+            Lines([
+                .. semaphore.Holders.Select(holder => holder.HolderId ?? ""),
+                .. (semaphore.Delays ?? []).Select(delay => delay.HolderId),
+            ])
         );
 
     private static Row RowOf(ElectionReply election) =>
@@ -241,9 +259,15 @@ internal sealed record ResourceKind(
         Row.Of(
             group,
             group.Name,
-            Lines(group.Members.Select(member => member.Member)),
+            Lines([
+                .. group.Members.Select(member => member.Member),
+                .. (group.Delays ?? []).Select(delay => DelayOf(delay.Member, delay.RemainingMs)),
+            ]),
             Number(group.Generation),
-            Lines(group.Members.Select(member => $"{member.FencingToken}"))
+            Lines([
+                .. group.Members.Select(member => $"{member.FencingToken}"),
+                .. (group.Delays ?? []).Select(delay => Number(delay.FencingToken)),
+            ])
         );
 
     internal static Row RowOf(QueueReply queue) =>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using LockService.Contracts;
 
@@ -139,6 +140,15 @@ internal static class ResourcePath
         }
 
         return $"/v1/{kind}/{Uri.EscapeDataString(name)}";
+    }
+
+    internal static string WithToken(string path, long fencingToken) =>
+        WithQuery(path, ("fencingToken", fencingToken.ToString(CultureInfo.InvariantCulture)));
+
+    internal static string WithHolder(string path, string holderId)
+    {
+        ArgumentNullException.ThrowIfNull(holderId);
+        return WithQuery(path, ("holderId", holderId));
     }
 
     /// <summary>Appends query parameters.</summary>

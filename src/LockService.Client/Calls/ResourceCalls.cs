@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Runtime.CompilerServices;
 using LockService.Contracts;
 
@@ -47,35 +46,21 @@ internal static class ResourceCalls
     )
         where TItem : class => new(delimiter => ReadPagesAsync(calls, path, prefix, delimiter, split, cancellationToken));
 
-    /// <summary>Sends a change that is conditional on a version or on fencing tokens.</summary>
-    /// <returns>False if the condition did not hold, so that nothing was changed.</returns>
+    /// <summary>Sends a revocation, whose path may name holder ids, a fencing token or a version.</summary>
+    /// <returns>False if none of the named leases exists, so that nothing was changed.</returns>
     /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
-    internal static async Task<bool> TryChangeAsync(this ServiceCaller calls, Call call, CancellationToken cancellationToken)
-    {
-        CallResult result = await calls.SendAsync(call, cancellationToken).ConfigureAwait(false);
-        return result.SucceededUnless(ErrorCodes.PreconditionFailed);
-    }
-
-    /// <summary>Revokes the leases that carry one of the fencing tokens. An instance that does not know the condition rejects the request.</summary>
-    /// <returns>False if no lease carries any of the tokens, so that nothing was changed.</returns>
-    /// <exception cref="LockServiceException">The service rejected the request or was unavailable.</exception>
-    internal static Task<bool> RevokeAsync(
+    internal static async Task<bool> RevokeAsync(
         this ServiceCaller calls,
         HttpMethod method,
         string path,
-        IReadOnlyList<long> fencingTokens,
+        bool force,
         string? reason,
         CancellationToken cancellationToken
     )
     {
-        // Without a token, the request would revoke every holder.
-        ArgumentOutOfRangeException.ThrowIfZero(fencingTokens.Count);
-        foreach (long token in fencingTokens)
-        {
-            path = ResourcePath.WithQuery(path, ("fencingToken", token.ToString(CultureInfo.InvariantCulture)));
-        }
-
-        return calls.TryChangeAsync(Call.Change(method, ResourcePath.WithQuery(path, ("reason", reason))), cancellationToken);
+        path = ResourcePath.WithQuery(path, ("force", force ? "true" : null), ("reason", reason));
+        CallResult result = await calls.SendAsync(Call.Change(method, path), cancellationToken).ConfigureAwait(false);
+        return result.SucceededUnless(ErrorCodes.PreconditionFailed);
     }
 
     /// <summary>Requests the largest page size, unless the path has a query of its own.</summary>

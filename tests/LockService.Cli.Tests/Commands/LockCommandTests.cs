@@ -35,7 +35,10 @@ public sealed class LockCommandTests(ServiceFixture service)
 
         await held.DisposeAsync();
         await using LockHandle next = await waiting;
-        Assert.Matches(@"HELD FOR +EXPIRES IN +WAITING\nshown +billing-7 +\d+ +[\d.]+ s +[\d.]+ s +etl-3 for [\d.]+ s$", output);
+        Assert.Matches(
+            @"HELD FOR +EXPIRES IN +WAITING +HOLDER ID\nshown +billing-7 +\d+ +[\d.]+ s +[\d.]+ s +etl-3 for [\d.]+ s +[0-9a-f]{16}$",
+            output
+        );
     }
 
     [Fact]

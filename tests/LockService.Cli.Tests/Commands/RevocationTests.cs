@@ -51,23 +51,117 @@ public sealed class RevocationTests(ServiceFixture service) : IAsyncDisposable
             };
     }
 
-    [Fact]
-    public async Task Force_release_revokes_more_readers_than_the_state_lists_and_spares_the_waiting_writer()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Force_release_revokes_more_readers_than_the_state_lists_and_spares_the_waiting_writer(bool shareToken)
     {
-        await using var readers = new LockServiceClient(new() { Url = service.Address }, NullLogger<LockServiceClient>.Instance);
-        LockHandle[] held = await Task.WhenAll(
-            Enumerable.Range(0, 199).Select(_ => readers.Locks.AcquireAsync(_name, new() { Mode = LockMode.Shared }))
+        // One client sends only some of its waits to the service.
+        LockServiceClient[] readers =
+        [
+            .. Enumerable
+                .Range(0, 10)
+                .Select(_ => new LockServiceClient(new() { Url = service.Address }, NullLogger<LockServiceClient>.Instance)),
+        ];
+        LockHandle first = await _client.Locks.AcquireAsync(_name, new() { Mode = shareToken ? LockMode.Exclusive : LockMode.Shared });
+        Task<LockHandle[]> reading = Task.WhenAll(
+            Enumerable
+                .Range(0, 199)
+                .Select(reader => readers[reader % readers.Length].Locks.AcquireAsync(_name, new() { Mode = LockMode.Shared }))
         );
+        await Eventually.TrueAsync("all readers have arrived", async () =>
+        {
+            LockReply state = await _client.Locks.GetAsync(_name);
+            return state.QueueLength + state.HolderCount == 200;
+        });
+        await first.DisposeAsync();
+        LockHandle[] held = await reading;
         Task<LockHandle> waiting = _client.Locks.AcquireAsync(_name);
         await Eventually.TrueAsync("the writer waits", async () => (await _client.Locks.GetAsync(_name)).QueueLength == 1);
 
-        (int exitCode, _, _) = await Lockctl.RunAsync(service.Address, "lock", "force-release", _name);
+        Assert.Contains("and 99 more", (await RunAsync("lock get NAME")).Output, StringComparison.Ordinal);
+        Assert.Equal(0, (await RunAsync("lock force-release NAME")).ExitCode);
 
-        Assert.Equal(0, exitCode);
         Assert.NotEqual(LockMode.Shared, (await _client.Locks.GetAsync(_name)).Mode);
         await using LockHandle writer = await waiting;
         Assert.Equal(writer.FencingToken, Assert.Single((await _client.Locks.GetAsync(_name)).Holders).FencingToken);
         await Task.WhenAll(held.Select(handle => handle.DisposeAsync().AsTask()));
+        await Task.WhenAll(readers.Select(reader => reader.DisposeAsync().AsTask()));
+    }
+
+    [Fact]
+    public async Task Force_release_spares_the_delays_that_it_starts_and_the_next_ends_more_than_the_state_lists()
+    {
+        await using var readers = new LockServiceClient(new() { Url = service.Address }, NullLogger<LockServiceClient>.Instance);
+        var delayed = new LockOptions { Mode = LockMode.Shared, LockDelay = TimeSpan.FromMinutes(10) };
+        LockHandle[] held = await Task.WhenAll(Enumerable.Range(0, 150).Select(_ => readers.Locks.AcquireAsync(_name, delayed)));
+
+        Assert.Equal(0, (await RunAsync("lock force-release NAME")).ExitCode);
+        Assert.True(await _client.Locks.GetAsync(_name) is { Holders: [], Delays.Count: 100 });
+        Assert.Equal(0, (await RunAsync("lock force-release NAME")).ExitCode);
+
+        Assert.Null((await _client.Locks.GetAsync(_name)).Delays);
+        await Task.WhenAll(held.Select(handle => handle.DisposeAsync().AsTask()));
+    }
+
+    [Fact]
+    public async Task Workers_that_share_a_token_are_revoked_one_by_its_id_and_all_only_by_force()
+    {
+        PermitHandle all = await _client.Semaphores.AcquireAsync(_name, new() { Limit = 8, Permits = 8 });
+        Task<PermitHandle[]> waiting = Task.WhenAll(
+            Enumerable.Range(0, 8).Select(_ => _client.Semaphores.AcquireAsync(_name, new() { Limit = 8 }))
+        );
+        await Eventually.TrueAsync("they wait", async () => (await _client.Semaphores.GetAsync(_name))!.QueueLength == 8);
+        await all.DisposeAsync();
+        PermitHandle[] workers = await waiting;
+        string byToken = $"semaphore revoke NAME --fencing-token {workers[0].FencingToken}";
+        string byId = $"semaphore revoke NAME --holder-id {(await RunAsync("semaphore get NAME")).Output.Split(' ')[^1]}";
+
+        (int shared, _, string errors) = await RunAsync(byToken);
+        Assert.Equal((125, 125), (shared, (await RunAsync("semaphore revoke NAME --force")).ExitCode));
+        Assert.Contains("--holder-id", errors, StringComparison.Ordinal);
+        Assert.Equal((0, 125), ((await RunAsync(byId)).ExitCode, (await RunAsync(byId)).ExitCode));
+        Assert.Equal(7, (await _client.Semaphores.GetAsync(_name))!.HolderCount);
+        Assert.Equal(0, (await RunAsync($"{byToken} --force")).ExitCode);
+
+        Assert.Empty((await _client.Semaphores.GetAsync(_name))?.Holders ?? []);
+        await Task.WhenAll(workers.Select(worker => worker.DisposeAsync().AsTask()));
+    }
+
+    [Fact]
+    public async Task Force_revokes_any_holder_and_any_leader()
+    {
+        await using LockHandle held = await _client.Locks.AcquireAsync(_name);
+        await using LeadershipHandle leads = await _client.Elections.CampaignAsync(_name);
+
+        Assert.Equal((0, "", $"lockctl: revoked {_name} from all its holders."), await RunAsync("lock force-release NAME --force"));
+        Assert.Equal((0, "", $"lockctl: deposed any leader of {_name}."), await RunAsync("election depose NAME --force"));
+
+        await Eventually.TrueAsync("both are notified", () => !held.IsHeld && !leads.IsHeld);
+    }
+
+    [Fact]
+    public async Task Partition_delay_is_shown_and_ended_only_by_its_own_token()
+    {
+        await using MemberHandle replaced = await _client.Groups.JoinAsync(_name, "worker", new() { Ttl = TimeSpan.FromHours(1) });
+        var assigned = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task sharing = replaced.ShareWorkAsync(1, (_, _) => Task.FromResult(assigned.TrySetResult()));
+        await Eventually.CompletesAsync("it has a partition", assigned.Task);
+        await using MemberHandle current = await _client.Groups.JoinAsync(_name, "worker");
+        await Assert.ThrowsAsync<LeaseLostException>(() => Eventually.CompletesAsync("the work stops", sharing));
+        long token = Assert.Single((await _client.Groups.GetAsync(_name)).Delays!).FencingToken;
+
+        Assert.Matches($@"\(delay after worker: \d+ min\) +{token}$", (await RunAsync("group get NAME")).Output);
+        Assert.Contains(
+            $"pass --fencing-token {token}.",
+            (await RunAsync("group remove-member NAME worker")).Errors,
+            StringComparison.Ordinal
+        );
+        Assert.Equal(
+            (0, "", $"lockctl: removed the delay after worker from {_name}."),
+            await RunAsync($"group remove-member NAME worker --fencing-token {token}")
+        );
+        Assert.Null((await _client.Groups.GetAsync(_name)).Delays);
     }
 
     [Fact]
@@ -83,10 +177,41 @@ public sealed class RevocationTests(ServiceFixture service) : IAsyncDisposable
         Assert.Null((await _client.Locks.GetAsync(_name)).LockDelayRemainingMs);
     }
 
+    [Fact]
+    public async Task Rejected_holder_id_is_not_followed_by_another_revocation()
+    {
+        (int exitCode, string errors, string?[] revocations) = await RunAgainstFakeAsync(
+            count => $$"""{"owner":"worker","fencingToken":{{17 + count}},"holderId":"id{{count}}","remainingMs":1}""",
+            status: 412
+        );
+
+        Assert.Equal((125, "?holderId=id0"), (exitCode, Assert.Single(revocations)));
+        Assert.Contains("now held by worker (token 18)", errors, StringComparison.Ordinal);
+    }
+
     [Theory]
-    [InlineData(412, "precondition-failed", "now held by worker (token 18)")]
-    [InlineData(400, "invalid-request", "too old")]
-    public async Task Rejected_token_is_not_followed_by_another_revocation(int status, string code, string message)
+    [InlineData]
+    [InlineData("--force")]
+    public async Task Force_release_of_a_kazoo_holder_fails_and_says_why(params string[] options)
+    {
+        (int exitCode, string errors, string?[] revocations) = await RunAgainstFakeAsync(
+            _ => """{"owner":"legacy","fencingToken":0}""",
+            status: 204,
+            options
+        );
+
+        Assert.Equal((125, options.Length), (exitCode, revocations.Length));
+        Assert.Contains("held by legacy (a Curator or kazoo client, which cannot be revoked", errors, StringComparison.Ordinal);
+    }
+
+    /// <param name="holder">The lock's holder as JSON, after a number of revocations.</param>
+    /// <param name="status">The status of each revocation.</param>
+    /// <param name="options">The options of <c>lock force-release</c>.</param>
+    private static async Task<(int ExitCode, string Errors, string?[] Revocations)> RunAgainstFakeAsync(
+        Func<int, string> holder,
+        int status,
+        params string[] options
+    )
     {
         ConcurrentQueue<string?> revocations = [];
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
@@ -96,20 +221,22 @@ public sealed class RevocationTests(ServiceFixture service) : IAsyncDisposable
         {
             if (HttpMethods.IsGet(context.Request.Method))
             {
-                return context.Response.WriteAsync(
-                    $$"""{"held":true,"holders":[{"owner":"worker","fencingToken":{{17 + revocations.Count}}}]}"""
-                );
+                return context.Response.WriteAsync($$"""{"held":true,"holders":[{{holder(revocations.Count)}}]}""");
             }
 
             revocations.Enqueue(context.Request.QueryString.Value);
             (context.Response.StatusCode, context.Response.ContentType) = (status, "application/problem+json");
-            return context.Response.WriteAsync($$"""{"status":{{status}},"code":"{{code}}","detail":"fencingToken"}""");
+            return status == 412 ? context.Response.WriteAsync("""{"status":412,"code":"precondition-failed"}""") : Task.CompletedTask;
         });
         await instance.StartAsync();
 
-        (int exitCode, _, string errors) = await Lockctl.RunAsync(new Uri(instance.Urls.Single()), "lock", "force-release", "a");
-
-        Assert.Equal((125, "?fencingToken=17"), (exitCode, Assert.Single(revocations)));
-        Assert.Contains(message, errors, StringComparison.Ordinal);
+        (int exitCode, _, string errors) = await Lockctl.RunAsync(
+            new Uri(instance.Urls.Single()),
+            ["lock", "force-release", "a", .. options]
+        );
+        return (exitCode, errors, [.. revocations]);
     }
+
+    private Task<(int ExitCode, string Output, string Errors)> RunAsync(string command) =>
+        Lockctl.RunAsync(service.Address, command.Replace("NAME", _name, StringComparison.Ordinal).Split(' '));
 }

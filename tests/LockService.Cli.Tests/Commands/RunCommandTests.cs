@@ -201,7 +201,7 @@ public sealed class RunCommandTests(ServiceFixture service) : IDisposable
         );
         await Eventually.TrueAsync("the job works", () => File.Exists(Beats));
 
-        await client.Locks.ForceReleaseAsync("broken-job");
+        await client.Locks.ForceReleaseAsync("broken-job", force: true);
 
         Assert.Equal(124, await command.EndAsync());
         Assert.Equal("lockctl: lost the lease on broken-job, so the command was stopped.", (await command.Errors).Trim());

@@ -31,7 +31,7 @@ public sealed class ClientTelemetryTests(TestHost.LockServiceTestHost host) : IC
             }
 
             await using LeadershipHandle leadership = await client.Elections.CampaignAsync("e");
-            await client.Elections.DeposeAsync("e");
+            await client.Elections.DeposeAsync("e", force: true);
             await Assert.ThrowsAsync<LeaseLostException>(() => leadership.ProclaimAsync(new("1"u8.ToArray())));
             await Eventually.TrueAsync("the loss is counted", () => TagsOf(losses).Any());
         }
