@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using LockService.Cli.Output;
 using LockService.Client;
 using LockService.Contracts;
@@ -12,13 +13,13 @@ using LockService.Contracts.Semaphores;
 namespace LockService.Cli.Commands;
 
 /// <summary><c>lockctl owner</c></summary>
-internal static class OwnerCommand
+internal static partial class OwnerCommand
 {
     internal static Command Create()
     {
         var owner = new Argument<string>("owner")
         {
-            Description = "An owner, candidate or member name, or a part of one. Numbers match only as a whole.",
+            Description = "An owner, candidate or member name, or a part of one. worker-1 does not match worker-10.",
         };
         var get = new CliCommand("get", "List what an owner holds, leads or waits for.", "lockctl owner get billing-7") { owner };
         get.Reads(async context =>
@@ -47,8 +48,15 @@ internal static class OwnerCommand
             );
 
         bool IsInsideNumber(int index) =>
-            index > 0 && index < owner.Length && char.IsAsciiDigit(owner[index - 1]) && char.IsAsciiDigit(owner[index]);
+            IdOrNumber()
+                .Matches(owner)
+                .Select(match => match.Groups["number"])
+                .Any(number => index > number.Index && index < number.Index + number.Length);
     }
+
+    /// <summary>A number is the digits that end a word. Those in a hexadecimal id, such as a container's, are none.</summary>
+    [GeneratedRegex("[0-9a-f]{8,}|(?<number>[0-9]+)(?![0-9a-z])", RegexOptions.IgnoreCase)]
+    private static partial Regex IdOrNumber();
 
     private static async IAsyncEnumerable<OwnerRole> ReadAsync(LockServiceClient client)
     {
@@ -110,7 +118,7 @@ internal static class OwnerCommand
         {
             foreach (QueueMessageReply message in await ReadLeasedAsync(client, queue.Name))
             {
-                yield return new("queues", queue.Name, MessageCommands.OwnerOf(message), "consumer", message.MessageId);
+                yield return new("queues", queue.Name, message.Owner ?? "", "consumer", message.MessageId);
             }
         }
     }

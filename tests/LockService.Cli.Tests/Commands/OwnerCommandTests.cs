@@ -69,6 +69,21 @@ public sealed class OwnerCommandTests(ServiceFixture service)
         Assert.Matches("^KIND.*\nsemaphores +renderers +render-1:77 +waiter$", output);
     }
 
+    [Theory]
+    [InlineData("3f4a12bc9e07:1", "3f4a1", 0)]
+    [InlineData("5d4a12345678:1", "5d4a1", 0)]
+    [InlineData("api-7d9f8b6c54-x24kp:1", "api-7d9f8b6c54-x2", 0)]
+    [InlineData("web10:5", "web1", 66)]
+    [InlineData("batch:4711", "batch:47", 66)]
+    [InlineData("10.0.0.15", "10.0.0.1", 66)]
+    public async Task Owner_is_found_by_the_prefix_of_an_id_but_not_of_a_number(string owner, string text, int exitCode)
+    {
+        await using var client = new LockServiceClient(new LockServiceOptions { Url = service.Address, Owner = owner });
+        await using LockHandle held = await client.Locks.AcquireAsync("owned-by-id");
+
+        Assert.Equal(exitCode, (await ReadAsync("owner", "get", text)).ExitCode);
+    }
+
     private async Task<(int ExitCode, string Output)> ReadAsync(params string[] command)
     {
         (int exitCode, string output, _) = await Lockctl.RunAsync(service.Address, command);
