@@ -1,10 +1,11 @@
 using System.Text.RegularExpressions;
+using LockService.Cli.Tests.Jobs;
 using LockService.Testing;
 using Xunit;
 
 namespace LockService.Cli.Tests;
 
-/// <summary>Runs the console examples of docs/guides/lockctl.md in order, and compares their output with the page.</summary>
+/// <summary>Runs the examples of docs/guides/lockctl.md and the cron tutorial in order, and compares their output with the page.</summary>
 [Trait("Category", "Integration")]
 public sealed partial class DocumentTests : IAsyncLifetime
 {
@@ -29,14 +30,37 @@ public sealed partial class DocumentTests : IAsyncLifetime
         );
 
         string path = $"{Path.GetDirectoryName(Lockctl.Path)}:{Environment.GetEnvironmentVariable("PATH")}";
-        await using var bash = Lockctl.StartCommand(
-            _service.Address,
-            [$"PATH={path}", $"TZ={Lockctl.TimeZones.Today}", "bash", "-c", script]
-        );
+        await using var bash = Lockctl.StartCommand(_service.Address, [$"PATH={path}", "bash", "-c", script]);
         string printed = await bash.Output;
 
         Assert.NotEmpty(script);
         Assert.Equal(Normalize(shown), Normalize(printed));
+    }
+
+    /// <summary>The job's zone is a day behind the machine's. The crontab's line runs last, with nothing but the crontab's variables.</summary>
+    [Fact]
+    public async Task Cron_tutorial_runs_the_job_once_with_its_crontab_line_on_a_machine_in_another_zone()
+    {
+        (string jobs, string machines) = Lockctl.TimeZones;
+        string page = await File.ReadAllTextAsync(Repository.File("docs/tutorials/cron-job.md"));
+        page = page.Replace("Europe/Berlin", jobs, StringComparison.Ordinal);
+        string steps = string.Concat(Regex.Matches(page, "```sh\n(.*?)```", RegexOptions.Singleline).Select(step => step.Groups[1].Value));
+        string crontab = Regex.Match(page, @"^0 4 \* \* \* +(.*)$", RegexOptions.Multiline).Groups[1].Value;
+        string script = $$"""
+            set -e
+            export TZ={{machines}} LOCKSERVICE_URL=${LOCKSERVICE_URL%/}
+            ln -s '{{Repository.File("examples")}}' examples
+            {{steps}}
+            cron() { env -i PATH="$PATH" LOCKSERVICE_URL="$LOCKSERVICE_URL" sh -c '{{crontab}}'; wc -l < report.txt; }
+            cron
+            lockctl counter delete "report:$(TZ={{jobs}} date +%F)"
+            cron
+            rm once.sh report.*
+            """;
+
+        string printed = await ShellScript.RunAsync(_service.Address, script);
+
+        Assert.Matches("^status 0\nThe report of the night\nThe report of the night\n1\n2$", printed);
     }
 
     /// <summary>Removes the values that differ between runs.</summary>

@@ -20,7 +20,7 @@ internal sealed class OncePerPeriod(CommandContext context, string name, Period 
     /// <summary>The counters are kept as the job's history: 1 is done, and 0 was started but has not succeeded.</summary>
     private const int KeptPeriods = 30;
 
-    private readonly string _current = period.NameAt(TimeProvider.System.GetUtcNow(), TimeZoneInfo.Local);
+    private readonly string _current = period.NameAt(TimeProvider.System.GetUtcNow());
 
     private string Counter => $"{name}:{_current}";
 
@@ -33,7 +33,6 @@ internal sealed class OncePerPeriod(CommandContext context, string name, Period 
         SignalDispatcher signals
     )
     {
-        period.ThrowIfZoneIsUnknown();
         try
         {
             return await StandByAsync(options, holders, signals);
@@ -65,11 +64,6 @@ internal sealed class OncePerPeriod(CommandContext context, string name, Period 
         await using LockHandle? held = await context.Client.Locks.TryAcquireAsync(name, options with { Wait = wait }, signals.Stop);
         if (held is not null && !CounterMayHaveExpired())
         {
-            if (!period.FollowsUtc)
-            {
-                await JobZone.RecordOrThrowAsync(context.Client.Counters, name, TimeZoneInfo.Local, signals.Stop);
-            }
-
             // Adding 0 checks the permission and reserves the space. Otherwise every machine could run the job and fail to record it.
             long successes = await IncrementAsync(0, signals.Stop);
             if (successes > 0)
@@ -125,7 +119,7 @@ internal sealed class OncePerPeriod(CommandContext context, string name, Period 
 
     /// <summary>A standby that was frozen can outlast the counter, and would then repeat the job of a period long past.</summary>
     private bool CounterMayHaveExpired() =>
-        string.CompareOrdinal(period.NameAt(TimeProvider.System.GetUtcNow() - CounterTtl, TimeZoneInfo.Local), _current) >= 0;
+        string.CompareOrdinal(period.NameAt(TimeProvider.System.GetUtcNow() - CounterTtl), _current) >= 0;
 
     /// <summary>Prints only at a terminal, because cron mails any output.</summary>
     private int ReportAlreadyDone()

@@ -15,6 +15,12 @@ internal static class RunCommand
         $"Run the command only once per period, however many machines try: {Period.Choices}."
     );
 
+    private static readonly Option<string?> s_zone = new("--zone")
+    {
+        Description = "The time zone of the job's scheduler, the same on every machine. Required for --once-per above 1h.",
+        HelpName = "name",
+    };
+
     internal static Command Create()
     {
         var command = new CliCommand(
@@ -23,7 +29,7 @@ internal static class RunCommand
                 + "is lost, the command is stopped and lockctl exits with 124. The command receives $LOCKSERVICE_FENCING_TOKEN.",
             "lockctl run report -- ./report.sh",
             "lockctl run deploy --wait 0 -- ./deploy.sh",
-            "lockctl run digest --once-per 1d -- ./digest.sh"
+            "lockctl run digest --once-per 1d --zone Europe/Berlin -- ./digest.sh"
         )
         {
             s_name,
@@ -31,6 +37,7 @@ internal static class RunCommand
             CommonOptions.Wait,
             LockCommand.Shared,
             s_period,
+            s_zone,
             CommonOptions.MaxHold,
             CommonOptions.Owner,
             CommonOptions.Job,
@@ -49,8 +56,14 @@ internal static class RunCommand
             MaxHold = context.Get(CommonOptions.MaxHold).IfGiven,
             Mode = context.Get(LockCommand.Shared) ? LockMode.Shared : LockMode.Exclusive,
         };
+        TimeZoneInfo? zone = context.Get(s_zone) is { } zoneName ? Period.FindZone(zoneName) : null;
         if (context.Get(s_period).IfGiven is null)
         {
+            if (zone is not null)
+            {
+                throw new ArgumentException("--zone needs --once-per.");
+            }
+
             return LeasedJob.RunAsync(context, name, stop => locks.TryAcquireAsync(name, options, stop), HoldersAsync);
         }
 
@@ -59,7 +72,7 @@ internal static class RunCommand
             throw new ArgumentException("--once-per cannot be combined with --shared.");
         }
 
-        var job = new OncePerPeriod(context, name, Period.Of(context.Get(s_period)));
+        var job = new OncePerPeriod(context, name, new Period(context.Get(s_period), zone));
         return SignalDispatcher.HandleAsync(signals => job.RunAsync(options, HoldersAsync, signals));
 
         async Task<IEnumerable<string>> HoldersAsync(CancellationToken stop) =>

@@ -46,7 +46,7 @@ public sealed class ApiKeyTests : IDisposable
         await using var job = Lockctl.Start(
             service.Address,
             [$"LOCKSERVICE_KEY={NewKey('a')}"],
-            ["run", "job", "--once-per", "1d", "--", "echo", "ran"]
+            ["run", "job", "--once-per", "1h", "--", "echo", "ran"]
         );
 
         Assert.Equal((125, ""), (await job.EndAsync(), await job.Output));

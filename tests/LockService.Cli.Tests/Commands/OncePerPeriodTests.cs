@@ -40,7 +40,7 @@ public sealed class OncePerPeriodTests(ServiceFixture service) : IAsyncDisposabl
         Assert.Equal((1, 30 * 24), (counter.Value, Math.Round(counter.ExpiresInMs!.Value / 3_600_000.0)));
         await using var terminal = Lockctl.StartCommand(
             service.Address,
-            [$"TZ={_zones.Today}", "script", "-qec", $"'{Lockctl.Path}' run {_name} --once-per 1d -- false", "/dev/null"]
+            ["script", "-qec", $"'{Lockctl.Path}' run {_name} --once-per 1d --zone {_zones.Today} -- false", "/dev/null"]
         );
         Assert.Contains($"lockctl: {_name} is already done for {today}.", await terminal.Output, StringComparison.Ordinal);
     }
@@ -55,11 +55,11 @@ public sealed class OncePerPeriodTests(ServiceFixture service) : IAsyncDisposabl
         foreach (Match row in rows)
         {
             // A period may end while lockctl starts, so its name is either the one before or the one after.
-            string print = $"echo $({row.Groups[2].Value})";
-            string script = $"{print}; \"$0\" run {_name}-$1 --once-per $1 -- printenv LOCKSERVICE_PERIOD; {print}";
+            string print = $"(export TZ=Asia/Kolkata; echo $({row.Groups[2].Value}))";
+            string script = $"{print}; \"$0\" run {_name}-$1 --once-per $1 --zone Asia/Kolkata -- printenv LOCKSERVICE_PERIOD; {print}";
             await using var shell = Lockctl.StartCommand(
                 service.Address,
-                ["TZ=Asia/Kolkata", "sh", "-c", script, Lockctl.Path, row.Groups[1].Value]
+                ["TZ=America/Anchorage", "sh", "-c", script, Lockctl.Path, row.Groups[1].Value]
             );
             string[] names = (await shell.Output).TrimEnd().Split('\n');
 
@@ -89,8 +89,7 @@ public sealed class OncePerPeriodTests(ServiceFixture service) : IAsyncDisposabl
         Assert.Equal((0, ""), await RunAsync("1d", "true"));
 
         // Another time zone stands in for the next day.
-        await _client.Counters.RemoveAsync($"{_name}:zone");
-        await using var tomorrow = Lockctl.Start(service.Address, [$"TZ={_zones.Tomorrow}"], Arguments("1d", "true"));
+        await using var tomorrow = Lockctl.Start(service.Address, Arguments("1d", "true", "--zone", _zones.Tomorrow));
 
         Assert.Equal(0, await tomorrow.EndAsync());
         Assert.Equal([2, 1], Runs.CountBy(day => day).Select(day => day.Value));
@@ -111,7 +110,7 @@ public sealed class OncePerPeriodTests(ServiceFixture service) : IAsyncDisposabl
     {
         await using Lockctl runner = await StartRunnerAsync(UntilEnd);
 
-        await _client.Locks.ForceReleaseAsync(_name);
+        await _client.Locks.ForceReleaseAsync(_name, force: true);
 
         Assert.Equal((124, false), (await runner.EndAsync(), await IsDoneAsync()));
     }
@@ -130,51 +129,53 @@ public sealed class OncePerPeriodTests(ServiceFixture service) : IAsyncDisposabl
     }
 
     [Theory]
-    [InlineData("Europe/Pariss", "1d", 125)]
-    [InlineData("CET-1CEST,M3.5.0,M10.5.0/3", "6h", 125)]
-    [InlineData("Europe/Pariss", "1h", 0)]
-    [InlineData("UTC", "1d", 0)]
-    [InlineData(":/usr/share/zoneinfo/UTC", "1d", 0)]
-    public async Task Unknown_time_zone_is_an_error_for_periods_of_local_time(string zone, string period, int exitCode)
+    [InlineData("--once-per 1d", "needs --zone")]
+    [InlineData("--once-per 90m", "needs --zone")]
+    [InlineData("--once-per 7d", "needs --zone")]
+    [InlineData("--once-per 1d --zone Europe/Pariss", "'Europe/Pariss' in --zone is unknown")]
+    [InlineData("--once-per 1h --zone Europe", "is unknown")]
+    [InlineData("--once-per 1d --zone zone.tab", "is unknown")]
+    [InlineData("--once-per 1d --zone ../../../etc/localtime", "is unknown")]
+    [InlineData("--once-per 6h --zone CET-1CEST,M3.5.0,M10.5.0/3", "is unknown")]
+    [InlineData("--once-per 1d --zone ", "is unknown")]
+    [InlineData("--zone UTC", "needs --once-per")]
+    public async Task Missing_or_unknown_zone_is_a_usage_error_that_does_not_propose_the_local_zone(string options, string error)
     {
-        await using var lockctl = Lockctl.Start(service.Address, [$"TZ={zone}"], Arguments(period, "true"));
+        await using var lockctl = Lockctl.Start(
+            service.Address,
+            ["TZ=Europe/Berlin"],
+            ["run", _name, .. options.Split(' '), "--", "echo", "ran"]
+        );
 
-        Assert.Equal((exitCode, exitCode == 0), (await lockctl.EndAsync(), Runs.Length == 1));
+        Assert.Equal((125, ""), (await lockctl.EndAsync(), await lockctl.Output));
+        Assert.Contains(error, await lockctl.Errors, StringComparison.Ordinal);
+        Assert.DoesNotContain("Berlin", await lockctl.Errors, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("Europe/Berlin", "Europe/Paris", "1d", 51005200L, "")]
-    [InlineData(
-        "Europe/Berlin",
-        "Africa/Lagos",
-        "1d",
-        51005200L,
-        "is UTC+01:00 in January and UTC+02:00 in July, but this machine's is UTC+01:00."
-    )]
-    [InlineData(
-        "America/St_Johns",
-        "UTC",
-        "6h",
-        46704770L,
-        "is UTC-03:30 in January and UTC-02:30 in July, but this machine's is UTC+00:00."
-    )]
-    [InlineData("Europe/Berlin", "Asia/Tokyo", "1h", null, "")]
-    public async Task Machine_with_other_offsets_than_the_first_run_fails(
-        string first,
-        string second,
-        string period,
-        long? zone,
-        string error
-    )
+    [InlineData("1d", "--zone", "UTC")]
+    [InlineData("1h")]
+    public async Task UTC_needs_no_tzdata(string period, params string[] options)
     {
-        await using var failing = Lockctl.Start(service.Address, [$"TZ={first}"], Arguments(period, "false"));
-        await failing.EndAsync();
+        await using var lockctl = Lockctl.Start(
+            service.Address,
+            [$"TZDIR={_directory.FullName}", "TZ=Europe/Pariss"],
+            Arguments(period, "true", options)
+        );
 
-        await using var next = Lockctl.Start(service.Address, [$"TZ={second}"], Arguments(period, "true"));
+        Assert.Equal((0, 1), (await lockctl.EndAsync(), Runs.Length));
+    }
 
-        Assert.Equal(error is "" ? (0, 2) : (125, 1), (await next.EndAsync(), Runs.Length));
-        Assert.Contains(error, await next.Errors, StringComparison.Ordinal);
-        Assert.Equal(zone, (await _client.Counters.GetAsync($"{_name}:zone"))?.Value);
+    [Fact]
+    public async Task Machines_in_different_zones_share_a_period_and_store_only_its_counter()
+    {
+        foreach (string machine in new[] { _zones.Tomorrow, _zones.Today })
+        {
+            await using var lockctl = Lockctl.Start(service.Address, [$"TZ={machine}"], Arguments("1d", "true", "--zone", _zones.Today));
+            Assert.Equal(0, await lockctl.EndAsync());
+        }
+
+        Assert.Equal($"{_name}:{Assert.Single(Runs)}", Assert.Single(await _client.Counters.ListAsync(_name).ToListAsync()).Name);
     }
 
     [Theory]
@@ -212,7 +213,7 @@ public sealed class OncePerPeriodTests(ServiceFixture service) : IAsyncDisposabl
     }
 
     private Lockctl Start(string period, string command, params string[] options) =>
-        Lockctl.Start(service.Address, [$"TZ={_zones.Today}"], Arguments(period, command, options));
+        Lockctl.Start(service.Address, Arguments(period, command, ["--zone", _zones.Today, .. options]));
 
     private string[] Arguments(string period, string command, params string[] options)
     {

@@ -20,7 +20,7 @@ public sealed class PeriodTests
     {
         var instant = DateTimeOffset.Parse("2026-12-31T23:39:59Z", CultureInfo.InvariantCulture);
 
-        Assert.Equal(expected, PeriodOf(minutes).NameAt(instant, Zone(60)));
+        Assert.Equal(expected, PeriodOf(minutes, Zone(60)).NameAt(instant));
     }
 
     [Theory]
@@ -40,7 +40,7 @@ public sealed class PeriodTests
                     .Range(0, 365 * Day / 15)
                     .Select(quarter => TimeZoneInfo.ConvertTime(newYear.AddMinutes(15 * quarter), zone))
                     .Where(local => local.TimeOfDay.TotalMinutes % minutes == 0)
-                    .Select(local => PeriodOf(minutes).NameAt(local, zone)),
+                    .Select(local => PeriodOf(minutes, zone).NameAt(local)),
             ];
 
             Assert.Equal(365 * Day / minutes, names.Length);
@@ -56,9 +56,9 @@ public sealed class PeriodTests
     [InlineData(2 * Day)]
     [InlineData(32 * Day)]
     public void Duration_that_does_not_fit_the_calendar_is_rejected(double minutes) =>
-        Assert.Throws<ArgumentException>(() => PeriodOf(minutes));
+        Assert.Throws<ArgumentException>(() => PeriodOf(minutes, TimeZoneInfo.Utc));
 
-    private static Period PeriodOf(double minutes) => Period.Of(new Duration(TimeSpan.FromMinutes(minutes), ""));
+    private static Period PeriodOf(double minutes, TimeZoneInfo zone) => new(new Duration(TimeSpan.FromMinutes(minutes), ""), zone);
 
     /// <summary>A zone that skips the hour from 02:00 in March, and repeats it in October.</summary>
     private static TimeZoneInfo Zone(int offsetMinutes)

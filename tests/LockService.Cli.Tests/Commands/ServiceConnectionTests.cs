@@ -51,7 +51,7 @@ public sealed class ServiceConnectionTests(ServiceFixture service)
     [Theory]
     [Trait("Category", "Long")]
     [InlineData("election campaign outlasting -- true")]
-    [InlineData("run outlasting --once-per 1d -- true")]
+    [InlineData("run outlasting --once-per 1d --zone UTC -- true")]
     public async Task Unlimited_wait_survives_a_70_second_outage(string command)
     {
         Task outage = service.SimulateOutageAsync(TimeSpan.FromSeconds(70));

@@ -45,7 +45,7 @@ public sealed class GuardianTests(ServiceFixture service) : IClassFixture<Servic
             (: > ../ready; await ../two; echo child survived) &
             until wait; do :; done
             END
-            LOCKCTL_PROCESS_GROUP_ONLY={{processGroupOnly}} lockctl run $NAME --once-per 1d -- sh ../daemon &
+            LOCKCTL_PROCESS_GROUP_ONLY={{processGroupOnly}} lockctl run $NAME --once-per 1d --zone UTC -- sh ../daemon &
             await ../ready; kill -USR1 $!; await ../one; kill -USR2 $!; wait $!
             """
         );
@@ -100,7 +100,10 @@ public sealed class GuardianTests(ServiceFixture service) : IClassFixture<Servic
 
     [Fact]
     public async Task Stray_signal_to_the_witness_does_not_fail_a_successful_job() =>
-        Assert.Equal("status 0", await RunAsync("lockctl run $NAME --once-per 1d -- sh -c 'kill $(pgrep -P $(ps -o ppid= $PPID) -x cat)'"));
+        Assert.Equal(
+            "status 0",
+            await RunAsync("lockctl run $NAME --once-per 1d --zone UTC -- sh -c 'kill $(pgrep -P $(ps -o ppid= $PPID) -x cat)'")
+        );
 
     [Fact]
     public async Task Consumer_kills_the_whole_job_of_a_dead_guardian_and_no_other_job()
@@ -234,7 +237,7 @@ public sealed class GuardianTests(ServiceFixture service) : IClassFixture<Servic
         string? warning = await Eventually.CompletesAsync("lockctl warns", lockctl.StandardError.ReadLineAsync(), TimeSpan.FromMinutes(1));
         Assert.Matches(@"not permitted to stop cat \(pid \d+\)\. Keeping the lease", warning);
         Assert.Single((await client.Locks.GetAsync("sudo")).Holders);
-        await client.Locks.ForceReleaseAsync("sudo");
+        await client.Locks.ForceReleaseAsync("sudo", force: true);
 
         await Eventually.CompletesAsync("lockctl exits", lockctl.WaitForExitAsync());
         Assert.Equal(124, lockctl.ExitCode);
