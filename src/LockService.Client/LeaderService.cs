@@ -7,11 +7,16 @@ namespace LockService.Client;
 /// A <see cref="BackgroundService"/> whose work runs in only one process at a time: the leader of an election. The other processes stand
 /// by. Derive from it, override <see cref="ExecuteAsLeaderAsync"/>, and register the class with <c>AddHostedService</c>.
 /// </summary>
-/// <remarks>An outage of LockService never stops the host: the work is cancelled, and starts again when this process is re-elected.</remarks>
+/// <remarks>
+/// An outage of LockService never stops the host: the work is cancelled, and starts again when this process is re-elected. The leader
+/// resigns as soon as the application begins to stop, so that a standby does not wait until the web server has drained its requests.
+/// </remarks>
 /// <param name="elections">The client's elections, from dependency injection.</param>
 /// <param name="election">The election's name, the same in all processes.</param>
 /// <param name="options">The candidate's name and the TTL. <see cref="LeaseOptions.Wait"/> is ignored: the wait is unlimited.</param>
-public abstract partial class LeaderService(ElectionClient elections, string election, CampaignOptions? options = null) : BackgroundService
+public abstract partial class LeaderService(ElectionClient elections, string election, CampaignOptions? options = null)
+    : BackgroundService,
+        IHostedLifecycleService
 {
     private static readonly TimeSpan s_restartDelay = TimeSpan.FromSeconds(1);
 
@@ -23,8 +28,31 @@ public abstract partial class LeaderService(ElectionClient elections, string ele
     /// <param name="cancellationToken">Cancelled when leadership is lost or the host stops. Return promptly.</param>
     protected abstract Task ExecuteAsLeaderAsync(LeadershipHandle leadership, CancellationToken cancellationToken);
 
+    Task IHostedLifecycleService.StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    Task IHostedLifecycleService.StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>Cancels the work without waiting for it. This covers a client that the host did not create, and so knows no lifetime.</summary>
+    Task IHostedLifecycleService.StoppingAsync(CancellationToken cancellationToken) =>
+        base.StopAsync(new CancellationToken(canceled: true));
+
+    Task IHostedLifecycleService.StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
     /// <inheritdoc/>
     protected sealed override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, elections.ApplicationStopping);
+        try
+        {
+            await LeadAsync(stop.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            // The host takes a cancellation for a failure unless ApplicationStopping has fired, and StoppingAsync can come before that.
+        }
+    }
+
+    private async Task LeadAsync(CancellationToken stoppingToken)
     {
         while (true)
         {

@@ -31,6 +31,31 @@ public sealed class HostedServiceTests(ServiceFixture service) : IClassFixture<S
     }
 
     [Fact]
+    public async Task Leader_resigns_at_ApplicationStopping()
+    {
+        using IHost host = BuildHost(AddLeader);
+        await host.StartAsync();
+        await Eventually.CompletesAsync("it leads", _leads.Task);
+
+        host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+
+        await WaitForResignationAsync();
+    }
+
+    [Fact]
+    public async Task Leader_with_a_client_of_its_own_resigns_while_a_later_service_drains()
+    {
+        await using LockServiceClient own = service.NewClient();
+        using IHost host = BuildHost(services =>
+            AddLeader(services.AddSingleton(own.Elections)).AddHostedService(_ => new Server(WaitForResignationAsync))
+        );
+        await host.StartAsync();
+        await Eventually.CompletesAsync("it leads", _leads.Task);
+
+        Assert.Null(await Record.ExceptionAsync(() => host.StopAsync()));
+    }
+
+    [Fact]
     public async Task Host_stops_without_an_exception_during_an_outage()
     {
         using var down = new FakeService { Next = (_, _) => Task.FromResult(FakeService.Error(HttpStatusCode.ServiceUnavailable, "down")) };
@@ -59,6 +84,12 @@ public sealed class HostedServiceTests(ServiceFixture service) : IClassFixture<S
         Assert.Equal(ErrorCodes.Unauthenticated, failure.Code);
     }
 
+    private async Task WaitForResignationAsync()
+    {
+        await using LockServiceClient observer = service.NewClient();
+        await Eventually.TrueAsync("the leader resigns", async () => (await observer.Elections.GetAsync(_name)).Leader is null);
+    }
+
     private IHost BuildHost(Func<IServiceCollection, IServiceCollection> add, HttpMessageHandler? handler = null)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
@@ -78,6 +109,13 @@ public sealed class HostedServiceTests(ServiceFixture service) : IClassFixture<S
             leads.TrySetResult();
             return Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, cancellationToken);
         }
+    }
+
+    private sealed class Server(Func<Task> drain) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => drain();
     }
 
     private sealed class Handler : IQueueMessageHandler<int>
