@@ -102,6 +102,9 @@ public class QueueClient
     /// 8 s after the shutdown timeout.
     /// </param>
     /// <exception cref="LockServiceException">The service rejected the request, for example for lack of a permission.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// A handler, or a function that it ran under a lease, returned work that had not run. That delivery counts as failed.
+    /// </exception>
     public virtual Task ConsumeAsync<T>(
         string queue,
         Func<QueueMessage<T>, CancellationToken, Task> handler,

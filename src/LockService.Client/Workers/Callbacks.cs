@@ -13,6 +13,9 @@ namespace LockService.Client.Workers;
 /// </remarks>
 internal static class Callbacks
 {
+    /// <summary>Marks a rejection in <see cref="Exception.Data"/>, because its documented type is also that of many other errors.</summary>
+    private const string RejectionKey = "LockService.RejectedResult";
+
     private static readonly MethodInfo s_getResult = typeof(Task<>).GetProperty("Result")!.GetMethod!;
     private static readonly MethodInfo s_asTask = typeof(ValueTask<>).GetMethod(nameof(ValueTask<>.AsTask))!;
     private static readonly MethodInfo s_preserve = typeof(ValueTask<>).GetMethod(nameof(ValueTask<>.Preserve))!;
@@ -44,6 +47,9 @@ internal static class Callbacks
         };
     }
 
+    /// <summary>Whether an exception was caused by a callback's result. That is a bug in the application, which a retry would repeat.</summary>
+    internal static bool IsRejection(Exception failure) => failure.GetBaseException().Data.Contains(RejectionKey);
+
     /// <param name="result">A callback's result.</param>
     /// <param name="isDiscarded">Whether no code gets the result, so that an iterator can never run.</param>
     /// <returns>The result, or a copy of a <see cref="ValueTask"/> that the application can await again.</returns>
@@ -59,7 +65,10 @@ internal static class Callbacks
             throw new InvalidOperationException(
                 $"The function returned a {result.GetType()}, whose work would run after the lease has ended. "
                     + "Await it inside the function, or collect its items there with ToList or ToListAsync."
-            );
+            )
+            {
+                Data = { [RejectionKey] = true },
+            };
         }
 
         Task[] tasks = [];

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.ExceptionServices;
 using LockService.Client.Calls;
 using LockService.Client.Leasing;
 using LockService.Contracts;
@@ -39,6 +40,9 @@ internal sealed partial class QueueConsumer(
     private static readonly Failure s_lost = new("The consumer lost the message's lease before its handler finished.");
     private static readonly Failure s_stopped = new("The consumer was stopped before its handler finished.", TimeSpan.Zero);
     private static readonly Failure s_unstarted = new("The consumer did not start its handler.", null, NackOutcome.Released);
+
+    /// <summary>The error that ends the consumer, because a handler's result was rejected.</summary>
+    private ExceptionDispatchInfo? _rejection;
 
     /// <summary>How long a cancelled handler may take, so that its message is returned before the consumer stops.</summary>
     internal static TimeSpan CancellationTime { get; } = TimeSpan.FromSeconds(3);
@@ -86,7 +90,7 @@ internal sealed partial class QueueConsumer(
                         reserved--;
                         leases.BeginHold(lease, () => Log.Lost(logger, message.MessageId, lease.Resource));
                         renewals.Add(lease, options.Lease);
-                        _ = ProcessAsync(message, lease, renewals, slots, cancellationToken, cancelHandlers.Token);
+                        _ = ProcessAsync(message, lease, renewals, slots, stopping, cancelHandlers.Token);
                     }
                 }
                 catch (LockServiceException e) when (e.IsTransient)
@@ -112,6 +116,8 @@ internal sealed partial class QueueConsumer(
             await stopping.CancelAsync().ConfigureAwait(false);
             await WaitForMessagesAsync(slots, giveUp.Token).ConfigureAwait(false);
         }
+
+        _rejection?.Throw();
     }
 
     /// <summary>Waits for the running handlers and their acks, by taking every slot.</summary>
@@ -208,10 +214,11 @@ internal sealed partial class QueueConsumer(
         Lease lease,
         Renewals renewals,
         SemaphoreSlim slots,
-        CancellationToken stopping,
+        CancellationTokenSource consumer,
         CancellationToken cancelHandler
     )
     {
+        CancellationToken stopping = consumer.Token;
         using IDisposable processing = leases.Handlers.Enter();
         leases.Messages[lease.Id] = new HeldLease(lease, Forget);
         try
@@ -226,7 +233,7 @@ internal sealed partial class QueueConsumer(
             Failure? failure = s_unstarted;
             if (mayStart)
             {
-                failure = await RunHandlerAsync(message, lease, cancelHandler).ConfigureAwait(false);
+                failure = await RunHandlerAsync(message, lease, consumer, cancelHandler).ConfigureAwait(false);
             }
 
             if (failure is { Outcome: not NackOutcome.Released })
@@ -278,7 +285,12 @@ internal sealed partial class QueueConsumer(
     private bool IsAcknowledged(Lease lease) => !leases.Messages.ContainsKey(lease.Id);
 
     /// <returns>Null if the handler ran to completion.</returns>
-    private async Task<Failure?> RunHandlerAsync(MessageReply message, Lease lease, CancellationToken cancelHandler)
+    private async Task<Failure?> RunHandlerAsync(
+        MessageReply message,
+        Lease lease,
+        CancellationTokenSource consumer,
+        CancellationToken cancelHandler
+    )
     {
         // On the thread pool, because a handler that blocks would otherwise delay the rest of the batch, and the shutdown.
         var work = Task.Run(() => Callbacks.AwaitAsync(handler(message, lease)), CancellationToken.None);
@@ -294,6 +306,13 @@ internal sealed partial class QueueConsumer(
         try
         {
             await work.ConfigureAwait(false);
+        }
+        catch (Exception e) when (Callbacks.IsRejection(e))
+        {
+            // Every further delivery would repeat the handler's work, and fail likewise.
+            _rejection ??= ExceptionDispatchInfo.Capture(e);
+            await consumer.CancelAsync().ConfigureAwait(false);
+            return new Failure(PrintableException.MessageOf(e), options.RetryDelay);
         }
         catch (Exception e) when (IsAcknowledged(lease))
         {

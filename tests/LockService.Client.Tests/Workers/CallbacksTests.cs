@@ -1,3 +1,4 @@
+using LockService.Contracts.Queues;
 using LockService.Testing;
 using Xunit;
 
@@ -90,6 +91,33 @@ public sealed class CallbacksTests(ServiceFixture service) : IClassFixture<Servi
         {
             await Task.Yield();
             yield return 1;
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Rejected_result_ends_the_consumer_after_one_failed_delivery(bool isUnderLock)
+    {
+        string id = (await _client.Queues.EnqueueAsync(_name, 1)).MessageId;
+        int runs = 0;
+
+        Task consuming = _client.Queues.ConsumeAsync(_name, (_, _) => HandleAsync(), new() { RetryDelay = TimeSpan.Zero });
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => Eventually.CompletesAsync("the consumer ends", consuming));
+        QueueMessageReply message = (await _client.Queues.Messages.GetAsync(_name, id))!;
+        Assert.Equal((1, "ready", 1), (runs, message.State, message.DeliveryCount));
+        Assert.Contains("would run after the lease has ended", Assert.Single(message.Deliveries).Reason, StringComparison.Ordinal);
+
+        Task HandleAsync()
+        {
+            runs++;
+            if (isUnderLock)
+            {
+                return _client.Locks.WithLockAsync(_name, (_, _) => Task.FromResult(Enumerable.Range(0, 2).Select(number => number)));
+            }
+
+            return Task.FromResult(Task.CompletedTask.ConfigureAwait(true));
         }
     }
 
