@@ -1,17 +1,20 @@
 using Medallion.Threading;
+using Microsoft.Extensions.Logging;
 
 namespace LockService.Client.Adapters;
 
 /// <summary>Implements the four acquire methods of the DistributedLock library with one function.</summary>
 /// <param name="acquire">Waits for the given time, and returns null if the resource is still taken. Without a time, it is a plain acquire.</param>
-internal readonly struct Attempt(Func<TimeSpan?, CancellationToken, Task<LeaseHandle?>> acquire)
+/// <param name="logger">The client's logger.</param>
+internal readonly struct Attempt(Func<TimeSpan?, CancellationToken, Task<LeaseHandle?>> acquire, ILogger logger)
 {
     internal static Attempt For(LockClient locks, string name, LockOptions options) =>
         new(
             async (wait, cancellationToken) =>
                 wait is null
                     ? await locks.AcquireAsync(name, options, cancellationToken).ConfigureAwait(false)
-                    : await locks.TryAcquireAsync(name, options with { Wait = wait }, cancellationToken).ConfigureAwait(false)
+                    : await locks.TryAcquireAsync(name, options with { Wait = wait }, cancellationToken).ConfigureAwait(false),
+            locks.Logger
         );
 
     internal static Attempt For(SemaphoreClient semaphores, string name, PermitOptions options) =>
@@ -19,14 +22,15 @@ internal readonly struct Attempt(Func<TimeSpan?, CancellationToken, Task<LeaseHa
             async (wait, cancellationToken) =>
                 wait is null
                     ? await semaphores.AcquireAsync(name, options, cancellationToken).ConfigureAwait(false)
-                    : await semaphores.TryAcquireAsync(name, options with { Wait = wait }, cancellationToken).ConfigureAwait(false)
+                    : await semaphores.TryAcquireAsync(name, options with { Wait = wait }, cancellationToken).ConfigureAwait(false),
+            semaphores.Logger
         );
 
     internal IDistributedSynchronizationHandle Acquire(TimeSpan? timeout, CancellationToken cancellationToken) =>
-        Blocking(AcquireAsync(timeout, cancellationToken));
+        Wait(AcquireAsync(timeout, cancellationToken));
 
     internal IDistributedSynchronizationHandle? TryAcquire(TimeSpan timeout, CancellationToken cancellationToken) =>
-        Blocking(TryAcquireAsync(timeout, cancellationToken));
+        Wait(TryAcquireAsync(timeout, cancellationToken));
 
     /// <exception cref="TimeoutException">The resource was still taken when the timeout elapsed.</exception>
     internal ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken)
@@ -44,18 +48,14 @@ internal readonly struct Attempt(Func<TimeSpan?, CancellationToken, Task<LeaseHa
             ArgumentOutOfRangeException.ThrowIfGreaterThan(time.TotalMilliseconds, int.MaxValue, nameof(timeout));
         }
 
-        return WrapAsync(acquire, timeout, cancellationToken);
+        return WrapAsync(timeout, cancellationToken);
     }
 
-    private static async ValueTask<IDistributedSynchronizationHandle?> WrapAsync(
-        Func<TimeSpan?, CancellationToken, Task<LeaseHandle?>> acquire,
-        TimeSpan? timeout,
-        CancellationToken cancellationToken
-    )
+    private async ValueTask<IDistributedSynchronizationHandle?> WrapAsync(TimeSpan? timeout, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         LeaseHandle? handle = await acquire(timeout, cancellationToken).ConfigureAwait(false);
-        return handle is null ? null : new ServiceHandle(handle);
+        return handle is null ? null : new ServiceHandle(handle, logger);
     }
 
     private static async ValueTask<IDistributedSynchronizationHandle> RequireAsync(
@@ -67,6 +67,10 @@ internal readonly struct Attempt(Func<TimeSpan?, CancellationToken, Task<LeaseHa
         return handle ?? throw new TimeoutException($"Timed out after {timeout} while waiting to acquire the lock or permit.");
     }
 
-    /// <summary>Blocking cannot deadlock here, because no continuation needs the caller's synchronization context.</summary>
-    private static T Blocking<T>(ValueTask<T> task) => task.AsTask().GetAwaiter().GetResult();
+    private T Wait<T>(ValueTask<T> attempt)
+    {
+        Task<T> task = attempt.AsTask();
+        Blocking.Wait(task, logger);
+        return task.Result;
+    }
 }

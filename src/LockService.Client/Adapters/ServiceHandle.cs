@@ -1,10 +1,11 @@
 using Medallion.Threading;
+using Microsoft.Extensions.Logging;
 
 namespace LockService.Client.Adapters;
 
 /// <summary>Adapts a lease to the DistributedLock library's handle.</summary>
 /// <remarks>Unlike the library's own handles, it has no finalizer: the collector can take a handle whose holder is still working.</remarks>
-internal sealed class ServiceHandle(LeaseHandle lease) : IDistributedSynchronizationHandle
+internal sealed class ServiceHandle(LeaseHandle lease, ILogger logger) : IDistributedSynchronizationHandle
 {
     private volatile bool _disposed;
 
@@ -17,7 +18,7 @@ internal sealed class ServiceHandle(LeaseHandle lease) : IDistributedSynchroniza
         }
     }
 
-    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+    public void Dispose() => Blocking.Wait(DisposeAsync().AsTask(), logger);
 
     public ValueTask DisposeAsync()
     {

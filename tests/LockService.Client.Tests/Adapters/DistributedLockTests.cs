@@ -2,6 +2,7 @@ using LockService.Client.Adapters;
 using LockService.Testing;
 using Medallion.Threading;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace LockService.Client.Tests.Adapters;
@@ -51,6 +52,45 @@ public sealed class DistributedLockTests : IClassFixture<ServiceFixture>, IAsync
 
         using IDistributedSynchronizationHandle? again = one.TryAcquire();
         Assert.NotNull(again);
+    }
+
+    [Theory]
+    [InlineData("acquire")]
+    [InlineData("release")]
+    public async Task Each_blocked_pool_thread_raises_the_minimum_of_the_pool_until_it_continues(string blockedCall)
+    {
+        const int Callers = 200;
+        var respond = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var slow = new FakeService();
+        slow.Next = async (request, cancellationToken) =>
+        {
+            string call = request.RequestUri!.Segments[^1];
+            await (call == blockedCall ? respond.Task : Task.CompletedTask);
+            return call == "revoked"
+                ? await FakeService.HangAsync(cancellationToken)
+                : new HttpResponseMessage { Content = new StringContent("""{"leaseId":"id","ttlMs":3600000,"lost":[]}""") };
+        };
+        await using LockServiceClient client = slow.NewClient();
+        IDistributedLock one = new DistributedLockProvider(client, TimeSpan.FromHours(1)).CreateLock("a");
+
+        Task callers = Task.WhenAll(Enumerable.Range(0, Callers).Select(_ => Task.Run(() => one.Acquire().Dispose())));
+        try
+        {
+            await Eventually.TrueAsync("each caller has raised the minimum", () => MinThreads() > Callers);
+        }
+        finally
+        {
+            respond.SetResult();
+        }
+
+        await Eventually.CompletesAsync("the callers continue", callers);
+        Assert.InRange(MinThreads(), 1, Callers - 1);
+
+        static int MinThreads()
+        {
+            ThreadPool.GetMinThreads(out int workers, out _);
+            return workers;
+        }
     }
 
     [Fact]
@@ -120,7 +160,7 @@ public sealed class DistributedLockTests : IClassFixture<ServiceFixture>, IAsync
         var locks = new DistributedLockProvider(_services.GetRequiredService<LockServiceClient>(), TimeSpan.FromSeconds(1));
         await using IDistributedSynchronizationHandle held = await locks.CreateLock("lost").AcquireAsync();
 
-        await _services.GetRequiredService<LockClient>().ForceReleaseAsync("lost");
+        await _services.GetRequiredService<LockClient>().ForceReleaseAsync("lost", force: true);
 
         await Eventually.TrueAsync("the token fires", () => held.HandleLostToken.IsCancellationRequested);
     }
@@ -180,7 +220,7 @@ public sealed class DistributedLockTests : IClassFixture<ServiceFixture>, IAsync
     public async Task Handle_that_is_no_longer_referenced_keeps_its_lock()
     {
         await using var lease = new LockHandle("forgotten", fencingToken: 1);
-        WeakReference handle = await Task.Run(() => new WeakReference(new ServiceHandle(lease)));
+        WeakReference handle = await Task.Run(() => new WeakReference(new ServiceHandle(lease, NullLogger.Instance)));
 
         await Eventually.TrueAsync("the handle is collected", () =>
         {
