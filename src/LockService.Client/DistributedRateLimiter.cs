@@ -1,6 +1,7 @@
 using System.Threading.RateLimiting;
 using LockService.Client.Calls;
 using LockService.Contracts.Preview.RateLimits;
+using Microsoft.Extensions.Logging;
 
 namespace LockService.Client;
 
@@ -12,10 +13,10 @@ namespace LockService.Client;
 /// <remarks>
 /// Permits are granted only by <see cref="RateLimiter.AcquireAsync"/>, which makes one request and does not queue.
 /// <see cref="RateLimiter.AttemptAcquire"/> must not block, so it always fails; the middleware then calls <c>AcquireAsync</c>. If the service
-/// is unavailable, <see cref="DistributedRateLimiterOptions.AllowWhenUnavailable"/> decides. A permanent error, such as a missing
-/// permission, throws <see cref="LockServiceException"/>.
+/// is unavailable, <see cref="DistributedRateLimiterOptions.AllowWhenUnavailable"/> decides, and the client logs one warning
+/// for the outage. A permanent error, such as a missing permission, throws <see cref="LockServiceException"/>.
 /// </remarks>
-public sealed class DistributedRateLimiter : RateLimiter
+public sealed partial class DistributedRateLimiter : RateLimiter
 {
     private static readonly Result s_needsRequest = new(isAcquired: false, MetadataName.ReasonPhrase.Name, "Call AcquireAsync.");
 
@@ -120,6 +121,7 @@ public sealed class DistributedRateLimiter : RateLimiter
         };
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(_options.Timeout);
+        long phase = _rateLimits.Outages.Phase;
         TakeRateLimitReply reply;
         try
         {
@@ -130,10 +132,18 @@ public sealed class DistributedRateLimiter : RateLimiter
         {
             cancellationToken.ThrowIfCancellationRequested();
             _isUnavailable = true;
+            if (_rateLimits.Outages.RecordFailure(phase))
+            {
+                string reason =
+                    e is LockServiceException ? e.Message : $"The limiter's Timeout of {_options.Timeout.TotalSeconds} s elapsed.";
+                LogOutage(_rateLimits.Logger, _options.AllowWhenUnavailable ? "allows" : "rejects", reason);
+            }
+
             return _unavailable;
         }
 
         _isUnavailable = false;
+        _rateLimits.Outages.RecordSuccess(phase);
         Volatile.Write(ref _remaining, reply.Remaining);
 
         // By RateLimiter's convention, a request for no permits asks whether any are left.
@@ -141,6 +151,9 @@ public sealed class DistributedRateLimiter : RateLimiter
             ? new Result(isAcquired: permitCount > 0 || reply.Remaining > 0)
             : new Result(isAcquired: false, MetadataName.RetryAfter.Name, TimeSpan.FromMilliseconds(reply.RetryAfterMs));
     }
+
+    [LoggerMessage(1, LogLevel.Warning, "The rate limiter {Effect} all requests while the service is slow or unavailable. {Reason}")]
+    private static partial void LogOutage(ILogger logger, string effect, string reason);
 
     private sealed class Result(bool isAcquired, string? name = null, object? value = null) : RateLimitLease
     {

@@ -1,6 +1,8 @@
 using System.Runtime.CompilerServices;
 using LockService.Client.Calls;
 using LockService.Contracts.Preview.RateLimits;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace LockService.Client;
 
@@ -15,6 +17,11 @@ public class RateLimitClient
     protected RateLimitClient() { }
 
     internal RateLimitClient(ClientContext context) => _context = context;
+
+    internal ILogger Logger => _context?.Logger ?? NullLogger.Instance;
+
+    /// <summary>Shared by this client's <see cref="DistributedRateLimiter"/>s, of which each user or address may have one.</summary>
+    internal OutageTracker Outages { get; } = new();
 
     /// <summary>Takes tokens from a rate limit, waiting for up to <see cref="TakeRateLimitRequest.WaitMs"/>.</summary>
     /// <returns>Whether the request is allowed. If not, nothing was taken, and the result says when to retry.</returns>

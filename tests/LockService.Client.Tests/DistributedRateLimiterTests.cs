@@ -1,7 +1,9 @@
 using System.Net;
 using System.Threading.RateLimiting;
 using LockService.Contracts;
+using LockService.Contracts.Preview.RateLimits;
 using LockService.Testing;
+using Microsoft.Extensions.Logging.Testing;
 using Xunit;
 
 namespace LockService.Client.Tests;
@@ -55,7 +57,7 @@ public sealed class DistributedRateLimiterTests(ServiceFixture service) : IClass
         ValueTask<RateLimitLease> probe = limiter.AcquireAsync();
         Assert.Equal(allows, (await limiter.AcquireAsync()).IsAcquired);
         Assert.Null(limiter.IdleDuration);
-        response.SetResult(FakeService.Ok(new LockService.Contracts.Preview.RateLimits.TakeRateLimitReply("a", Allowed: true, 2, 0, 1)));
+        response.SetResult(FakeService.Ok(new TakeRateLimitReply("a", Allowed: true, 2, 0, 1)));
 
         Assert.True((await probe).IsAcquired);
         Assert.Equal(2, down.Addresses.Count);
@@ -83,6 +85,33 @@ public sealed class DistributedRateLimiterTests(ServiceFixture service) : IClass
             return !hung.Addresses.IsEmpty;
         });
         Assert.Single(hung.Addresses);
+    }
+
+    [Fact]
+    public async Task All_limiters_of_a_client_log_one_warning_for_each_outage()
+    {
+        var logger = new FakeLogger<LockServiceClient>();
+        using var slow = new FakeService();
+        await using LockServiceClient client = slow.NewClient(logger: logger);
+
+        for (int outage = 1; outage <= 2; outage++)
+        {
+            slow.Next = (_, cancellationToken) => FakeService.HangAsync(cancellationToken);
+            await Task.WhenAll(Enumerable.Range(0, 110).Select(user => IsAllowedAsync(user, TimeSpan.FromMilliseconds(50))));
+            Assert.False(await IsAllowedAsync(0, TimeSpan.FromMilliseconds(50)));
+            slow.Next = (_, _) => Task.FromResult(FakeService.Ok(new TakeRateLimitReply("a", Allowed: true, 2, 0, 1)));
+            Assert.True(await IsAllowedAsync(0, s_options.Timeout));
+
+            Assert.Equal(outage, logger.Collector.Count);
+        }
+
+        Assert.StartsWith("The rate limiter rejects all requests", logger.LatestRecord.Message, StringComparison.Ordinal);
+
+        async Task<bool> IsAllowedAsync(int user, TimeSpan timeout)
+        {
+            await using var limiter = new DistributedRateLimiter(client.RateLimits, $"user-{user}", s_options with { Timeout = timeout });
+            return (await limiter.AcquireAsync()).IsAcquired;
+        }
     }
 
     [Fact]

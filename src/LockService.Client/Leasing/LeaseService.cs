@@ -17,6 +17,8 @@ internal sealed partial class LeaseService : IAsyncDisposable
     /// <summary>The name of the log event for the loss of a lease other than a message's.</summary>
     internal const string LostEvent = "LeaseLost";
 
+    private const int MaxNamedLeases = 10;
+
     /// <summary>How long disposal waits for work that it has asked to stop.</summary>
     internal static readonly TimeSpan MaxStopTime = TimeSpan.FromSeconds(5);
 
@@ -338,11 +340,11 @@ internal sealed partial class LeaseService : IAsyncDisposable
         Task cancelled = _stopWork.Value;
         if (!isCalledByHandler && !Work.IncludesCaller)
         {
-            Task stopped = Work.WhenIdle();
-            await stopped.WaitAsync(MaxStopTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!stopped.IsCompleted)
+            await Work.WhenIdle().WaitAsync(MaxStopTime).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Lease[] held = Array.FindAll(_renewals.ToArray(), lease => lease.NeedsRenewal);
+            if (held.Length > 0)
             {
-                Log.StillWorking(_logger);
+                Log.StillHeld(_logger, held.Length, string.Join(", ", held.Take(MaxNamedLeases).Select(lease => lease.Resource)));
             }
         }
 
@@ -453,10 +455,10 @@ internal sealed partial class LeaseService : IAsyncDisposable
         [LoggerMessage(
             3,
             LogLevel.Warning,
-            "The client was disposed while a handle was still in use. Its lease is released when that work ends, or expires if "
-                + "the process exits first."
+            "The client was disposed while it held {Count} lease(s): {Resources}. It keeps renewing each until its handle is disposed. "
+                + "If the process exits first, other clients wait for the lease to expire."
         )]
-        internal static partial void StillWorking(ILogger logger);
+        internal static partial void StillHeld(ILogger logger, int count, string resources);
 
         [LoggerMessage(
             4,

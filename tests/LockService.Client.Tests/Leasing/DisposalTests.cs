@@ -1,6 +1,7 @@
 using LockService.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Testing;
 using Xunit;
 
 namespace LockService.Client.Tests.Leasing;
@@ -56,6 +57,21 @@ public sealed class DisposalTests(ServiceFixture service) : IClassFixture<Servic
         _finish.SetResult();
         await Eventually.TrueAsync("the lease is released", async () => !await IsHeldAsync(kind));
         await running;
+    }
+
+    [Fact]
+    [Trait("Category", "Integration")]
+    public async Task Disposal_with_a_held_handle_logs_one_warning_that_names_the_lock()
+    {
+        var logger = new FakeLogger<LockServiceClient>();
+        var client = new LockServiceClient(new() { Url = service.Address }, logger);
+        await (await client.Locks.AcquireAsync($"{_name}-released")).DisposeAsync();
+        await using LockHandle held = await client.Locks.AcquireAsync(_name, new() { Ttl = s_ttl });
+
+        await client.DisposeAsync();
+
+        string warning = Assert.Single(logger.Collector.GetSnapshot()).Message;
+        Assert.Contains($": locks/{_name}. It keeps renewing", warning, StringComparison.Ordinal);
     }
 
     [Theory]
