@@ -94,7 +94,7 @@ public class QueueClient
     /// <param name="queue">The queue's name.</param>
     /// <param name="handler">
     /// Processes one message, whose lease is extended meanwhile. Its token is cancelled when that lease is lost, or when
-    /// <see cref="ConsumerOptions.ShutdownTimeout"/> has elapsed. The message is then not acknowledged, even if the handler returns normally.
+    /// <see cref="SetQueueRequest.MaxHoldMs"/> or <see cref="ConsumerOptions.ShutdownTimeout"/> has elapsed. The message is then not acknowledged, even if the handler returns normally.
     /// </param>
     /// <param name="options">The concurrency, the lease and the retry delay.</param>
     /// <param name="cancellationToken">

@@ -37,6 +37,9 @@ internal static class CommonOptions
             isTtl: true
         );
 
+    internal static Option<string?> GroupId { get; } =
+        new("--group-id") { Description = "Only the messages of this group.", HelpName = "group" };
+
     internal static Option<string?> Reason { get; } = new("--reason") { Description = "The reason to record in the audit log." };
 
     internal static Option<string> Prefix { get; } =

@@ -21,43 +21,54 @@ internal static class MessageCommands
 
     internal static Command[] Create() => [Messages(), Revoke(), Reschedule(), DeleteMessage()];
 
+    /// <summary>Lists the messages in one state, of the whole queue or of the group in <c>--group-id</c>.</summary>
+    internal static IAsyncEnumerable<QueueMessageReply> ListAsync(CommandContext context, string queue, string state)
+    {
+        QueueMessageClient messages = context.Client.Queues.Messages;
+        return context.Get(CommonOptions.GroupId) is { } group
+            ? messages.ListGroupAsync(queue, group, state)
+            : messages.ListAsync(queue, state);
+    }
+
     private static CliCommand Messages()
     {
         var state = new Option<string>("--state") { Description = "ready, delayed, leased or dead.", DefaultValueFactory = _ => "ready" };
         state.AcceptOnlyFromAmong("ready", "delayed", "leased", "dead");
         var command = new CliCommand(
             "messages",
-            "List messages without leasing them.",
+            "List messages without leasing them. With --group-id, it also shows the dead letter behind which they wait.",
             "lockctl queue messages emails --state leased",
-            "lockctl queue messages emails --state dead"
+            "lockctl queue messages emails --state dead",
+            "lockctl queue messages emails --group-id customer-7"
         )
         {
             s_queue,
             state,
+            CommonOptions.GroupId,
         };
         return command.Reads(context =>
         {
-            Column[] columns = ColumnsFor(context.Get(state));
+            Column[] columns = ColumnsFor(context.Get(state), isOneGroup: context.Get(CommonOptions.GroupId) is not null);
             return context.PrintTableAsync(
-                context
-                    .Client.Queues.Messages.ListAsync(context.Get(s_queue), context.Get(state))
+                ListAsync(context, context.Get(s_queue), context.Get(state))
                     .Select(message => Row.Of(message, [.. columns.Select(column => column.Cell(message))])),
                 columns.Select(column => column.Title)
             );
         });
     }
 
-    private static Column[] ColumnsFor(string state)
+    private static Column[] ColumnsFor(string state, bool isOneGroup)
     {
         List<Column> columns =
         [
             new("message", message => message.MessageId),
-            new("state", message => message.State),
+            new("state", message => message.Revoked == true ? "revoked" : message.State),
             new("deliveries", message => $"{message.DeliveryCount}"),
             new("last outcome", message => $"{LastDeliveryOf(message)?.Ended}".ToLowerInvariant()),
             new("last reason", message => message.Deliveries.LastOrDefault(delivery => delivery.Reason is not null)?.Reason ?? ""),
             new("version", message => message.Version ?? ""),
             new("age", message => ResourceKind.TimeSince(message.EnqueuedAt)),
+            new("group", message => message.GroupId ?? ""),
         ];
         if (state == "leased")
         {
@@ -67,37 +78,71 @@ internal static class MessageCommands
 
         if (state == "dead")
         {
-            columns.Add(new("blocks group", message => message.BlocksGroup == true ? message.GroupId! : ""));
+            columns.Add(new("blocks group", message => message.BlocksGroup == true ? "yes" : ""));
+        }
+
+        if (isOneGroup && state is "ready" or "delayed")
+        {
+            columns.Add(new("blocked by dead letter", message => message.BlockedBy ?? ""));
         }
 
         return [.. columns, new("body", message => message.Body.ToString())];
     }
 
-    private static CliCommand Revoke() =>
-        new CliCommand(
+    private static CliCommand Revoke()
+    {
+        var force = new Option<bool>("--force")
+        {
+            Description = "Fail the delivery at once. Only for a consumer that is dead: a live one would overlap the next delivery.",
+        };
+        return new CliCommand(
             "revoke",
-            "Take a message from a consumer that hangs. The consumer loses its lease, and the message is delivered again.",
+            "Take a message from a consumer that hangs. The lease runs out while the consumer stops, and the delivery then counts as failed.",
             "lockctl queue revoke emails \"$id\" --if-version \"$version\""
         )
         {
             s_queue,
             s_message,
             s_ifVersion,
+            force,
             CommonOptions.Reason,
         }.Writes(async context =>
         {
-            string owner = "";
+            string? owner = null;
             CallResult result = await ConditionalChange.SendAsync(context, () => ReadAsync(context), CreateCall, Describe);
             result.ThrowIfFailed();
-            ErrorOutput.Write($"revoked message {context.Get(s_message)} from {owner}.");
+            ErrorOutput.Write($"revoked message {context.Get(s_message)} from {owner}. {await DescribeReturnAsync(context)}");
 
             Call? CreateCall(QueueMessageReply message)
             {
-                owner = message.Owner ?? "";
+                owner = message.Owner;
                 bool isExpected = message.State == "leased" && message.Version == (context.Get(s_ifVersion) ?? message.Version);
-                return isExpected ? Call.Change(HttpMethod.Post, PathOf(context, "/revoke", message.Version)) : null;
+                string path = ResourcePath.WithQuery(
+                    PathOf(context, "/revoke", message.Version),
+                    ("force", context.Get(force) ? "true" : null)
+                );
+                return isExpected ? Call.Change(HttpMethod.Post, path) : null;
             }
         });
+    }
+
+    /// <summary>Says when a revoked message returns.</summary>
+    private static async Task<string> DescribeReturnAsync(CommandContext context)
+    {
+        QueueReply queue = await QueueAdminCommands.ReadAsync(context, context.Get(s_queue));
+        QueueMessageReply? message = await context.Client.Queues.Messages.GetAsync(queue.Name, context.Get(s_message));
+        bool wasLast = queue.Settings.MaxDeliveries > 0 && message?.DeliveryCount >= queue.Settings.MaxDeliveries;
+        return message switch
+        {
+            null => "It has left the queue.",
+            { Revoked: true } when wasLast =>
+                $"It becomes a dead letter in {ResourceKind.Time(message.RemainingMs)}, when its lease has run out.",
+            { Revoked: true } =>
+                $"It returns in {ResourceKind.Time(message.RemainingMs)}, when its lease has run out, plus the queue's backoff.",
+            { State: "delayed", AvailableAt: { } at } => $"It returns at {ResourceKind.Timestamp(at)}.",
+            _ => Describe(message),
+        };
+    }
 
     private static CliCommand Reschedule()
     {
@@ -129,7 +174,10 @@ internal static class MessageCommands
 
     private static CliCommand DeleteMessage()
     {
-        var force = new Option<bool>("--force") { Description = "Delete the message even if a consumer has leased it." };
+        var force = new Option<bool>("--force")
+        {
+            Description = "Delete the message even if a consumer has leased it. Its group's next message can then overlap that handler.",
+        };
         return new CliCommand(
             "delete-message",
             "Delete one message.",

@@ -12,7 +12,8 @@ internal static class QueueAdminCommands
 
     private static readonly Option<long?> s_ifCount = new("--if-count")
     {
-        Description = "Change nothing, and exit with 125, unless this many messages are affected, as 'queue get' counts them.",
+        Description =
+            "Change nothing, and exit with 125, unless this many messages are affected, as 'queue get' or 'queue messages' shows them.",
         HelpName = "number",
     };
 
@@ -86,18 +87,26 @@ internal static class QueueAdminCommands
     {
         var state = new Option<PurgedState>("--state") { Description = "ready, delayed, dead or all.", Required = true };
         state.AcceptOnlyFromAmong("ready", "delayed", "dead", "all");
-        return new CliCommand("purge", "Delete all messages in one state.", "lockctl queue purge emails --state dead --if-count 3")
+        return new CliCommand(
+            "purge",
+            "Delete all messages in one state. Leased messages stay. To cancel a group, use --state all, because deleting only its dead "
+                + "letter lets the rest run.",
+            "lockctl queue purge emails --state dead --if-count 3",
+            "lockctl queue purge emails --state all --group-id customer-7"
+        )
         {
             s_queue,
             state,
+            CommonOptions.GroupId,
             s_ifCount,
             CommonOptions.Reason,
         }.Writes(async context =>
         {
+            var request = new PurgeRequest { State = context.Get(state), GroupId = context.Get(CommonOptions.GroupId) };
             CallResult result = await ChangeAsync(
                 context,
                 queue => CountOf(queue, context.Get(state)),
-                asOf => Call.Post(PathOf(context, "/purge"), new PurgeRequest { State = context.Get(state), AsOf = asOf })
+                asOf => Call.Post(PathOf(context, "/purge"), request with { AsOf = asOf })
             );
             PurgeReply reply = result.Read<PurgeReply>();
             context.Print(reply, $"{reply.Purged} purged");
@@ -131,14 +140,33 @@ internal static class QueueAdminCommands
             return context.Client.Calls.SendAsync(createCall(null), CancellationToken.None);
         }
 
+        string subject = context.Get(CommonOptions.GroupId) is { } group ? $"The group '{group}'" : $"The queue '{context.Get(s_queue)}'";
         return ConditionalChange.SendAsync(
             context,
-            () => ReadAsync(context, context.Get(s_queue)),
+            () => CountAsync(context),
             queue => count(queue) == expected ? createCall(queue.AsOf ?? "") : null,
             queue =>
-                $"The queue '{queue.Name}' now has {queue.Ready} ready, {queue.Delayed} delayed, {queue.Leased} leased and "
+                $"{subject} now has {queue.Ready} ready, {queue.Delayed} delayed, {queue.Leased} leased and "
                 + $"{queue.DeadLettered} dead messages."
         );
+    }
+
+    /// <summary>Reads the queue. With <c>--group-id</c>, the counts are that group's, which takes a list of each state.</summary>
+    private static async Task<QueueReply> CountAsync(CommandContext context)
+    {
+        QueueReply queue = await ReadAsync(context, context.Get(s_queue));
+        if (context.Get(CommonOptions.GroupId) is null)
+        {
+            return queue;
+        }
+
+        return queue with
+        {
+            Ready = await MessageCommands.ListAsync(context, queue.Name, "ready").CountAsync(),
+            Delayed = await MessageCommands.ListAsync(context, queue.Name, "delayed").CountAsync(),
+            Leased = await MessageCommands.ListAsync(context, queue.Name, "leased").CountAsync(),
+            DeadLettered = await MessageCommands.ListAsync(context, queue.Name, "dead").CountAsync(),
+        };
     }
 
     private static long CountOf(QueueReply queue, PurgedState state) =>

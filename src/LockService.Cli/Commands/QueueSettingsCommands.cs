@@ -28,6 +28,11 @@ internal static class QueueSettingsCommands
 
     private static readonly Option<Duration> s_maxBackoff = Duration.CreateOption("--max-backoff", "The upper limit of that delay.");
 
+    private static readonly Option<Duration> s_maxHold = Duration.CreateOption(
+        "--max-hold",
+        "The time limit for a handler. Its consumer stops it at the next extension of the lease, and the delivery fails. 0 means no limit."
+    );
+
     private static readonly Option<string?> s_onDeadLetter = new Option<string?>("--on-dead-letter")
     {
         Description = "stop blocks a dead letter's group, and continue delivers its next message.",
@@ -59,6 +64,7 @@ internal static class QueueSettingsCommands
             s_maxDeliveries,
             s_backoff,
             s_maxBackoff,
+            s_maxHold,
             s_onDeadLetter,
             s_deduplicate,
             s_window,
@@ -82,6 +88,7 @@ internal static class QueueSettingsCommands
             MaxDeliveries = context.Get(s_maxDeliveries),
             BackoffMs = (long?)context.Get(s_backoff).IfGiven?.TotalMilliseconds,
             MaxBackoffMs = (long?)context.Get(s_maxBackoff).IfGiven?.TotalMilliseconds,
+            MaxHoldMs = (long?)context.Get(s_maxHold).IfGiven?.TotalMilliseconds,
             OnDeadLetter = context.Get(s_onDeadLetter) switch
             {
                 "stop" => DeadLetterEffect.Stop,
@@ -111,6 +118,7 @@ internal static class QueueSettingsCommands
                 ["on-dead-letter", settings.OnDeadLetter == DeadLetterEffect.Stop ? "stop" : "continue"],
                 ["deduplicate", settings.Deduplicate == DeduplicationScope.Window ? "window" : "until-acked"],
                 ["deduplication-window", Duration.Format(settings.DeduplicationWindowMs)],
+                ["max-hold", Duration.Format(settings.MaxHoldMs)],
             ]
         );
         context.PrintDetails(
@@ -120,7 +128,8 @@ internal static class QueueSettingsCommands
         if (queue.BlockedGroups is [_, ..] && !context.IsJson)
         {
             ErrorOutput.Write(
-                "redrive or delete a dead letter to unblock its group. 'queue messages --state dead' shows all blocked groups."
+                "'queue messages --state dead' shows every blocked group, and why. Redrive or delete the dead letter to unblock its group, "
+                    + "or cancel the group with 'queue purge --state all --group-id GROUP'."
             );
         }
     }

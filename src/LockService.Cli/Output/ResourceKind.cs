@@ -287,6 +287,7 @@ internal sealed record ResourceKind(
         {
             { Paused: true } => "paused",
             { BlockedGroups.Count: > 0 } => "groups blocked",
+            { DeadLettered: > 0 } => "dead letters",
             _ => "active",
         };
 
@@ -324,7 +325,7 @@ internal sealed record ResourceKind(
 
     private static string Number(long number) => number.ToString(CultureInfo.InvariantCulture);
 
-    private static string Timestamp(DateTimeOffset time) => time.ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+    internal static string Timestamp(DateTimeOffset time) => time.ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
     internal static string Time(long? milliseconds) =>
         milliseconds switch

@@ -388,14 +388,14 @@ internal sealed partial class QueueConsumer(
         [LoggerMessage(
             1,
             LogLevel.Warning,
-            "The handler failed on message {Id} in delivery {Delivery}. Returning the message to the queue."
+            "The handler failed on message {Id} in delivery {Delivery}. It is retried unless the queue's maxDeliveries is reached."
         )]
         internal static partial void HandlerFailed(ILogger logger, Exception failure, string id, int delivery);
 
         [LoggerMessage(2, LogLevel.Warning, "Could not acknowledge or return message {Id}, so it may be delivered again: {Reason}")]
         internal static partial void NotSettled(ILogger logger, string id, string reason);
 
-        [LoggerMessage(3, LogLevel.Warning, "Could not extend the leases of dequeued messages, so they will be delivered again: {Reason}")]
+        [LoggerMessage(3, LogLevel.Warning, "Could not extend the leases of dequeued messages, so they were not handled: {Reason}")]
         internal static partial void NotExtended(ILogger logger, string reason);
 
         [LoggerMessage(4, LogLevel.Warning, "The consumer is stopping, and the handler of message {Id} has not finished. Cancelling it.")]

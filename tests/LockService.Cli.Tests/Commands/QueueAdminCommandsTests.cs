@@ -46,12 +46,13 @@ public sealed class QueueAdminCommandsTests(ServiceFixture service)
     [Fact]
     public async Task Set_changes_only_the_given_settings_and_get_shows_them()
     {
-        await QueueAsync("set tuned --max-deliveries 0 --on-dead-letter continue");
+        await QueueAsync("set tuned --max-deliveries 0 --on-dead-letter continue --max-hold 10m");
         await QueueAsync("set tuned --max-length 7 --backoff 90s");
 
         (_, string output, _) = await QueueAsync("get tuned");
 
         Assert.Matches("max-length +7\nmax-deliveries +0\nbackoff +90s\nmax-backoff +5m\non-dead-letter +continue\n", output);
+        Assert.Matches("max-hold +10m", output);
     }
 
     [Fact]
@@ -66,8 +67,46 @@ public sealed class QueueAdminCommandsTests(ServiceFixture service)
             (await Lockctl.RunAsync(service.Address, "owner", "get", "mailer-1")).Output
         );
         Assert.Equal(125, (await QueueAsync($"revoke hung {id} --if-version other")).ExitCode);
-        Assert.Equal((0, "", $"lockctl: revoked message {id} from mailer-1."), await QueueAsync($"revoke hung {id}"));
+        Assert.Matches(
+            $"^lockctl: revoked message {id} from mailer-1. It returns in (59|60) min",
+            (await QueueAsync($"revoke hung {id}")).Errors
+        );
         Assert.Equal(124, (await QueueAsync($"ack hung {lease}")).ExitCode);
+        Assert.Matches($"{id} +revoked", (await QueueAsync("messages hung --state leased")).Output);
+        Assert.Equal(75, (await QueueAsync("dequeue hung")).ExitCode);
+        await QueueAsync("set hung --backoff 1m");
+        Assert.Matches("It returns at .*Z.$", (await QueueAsync($"revoke hung {id} --force")).Errors);
+    }
+
+    [Fact]
+    public async Task Revocation_of_the_last_delivery_promises_no_return()
+    {
+        await QueueAsync("set last --max-deliveries 1");
+        string id = (await QueueAsync("enqueue last 1")).Output;
+        await QueueAsync("dequeue last --ttl 1h");
+
+        Assert.Contains("It becomes a dead letter in", (await QueueAsync($"revoke last {id}")).Errors, StringComparison.Ordinal);
+        Assert.Contains("is now dead", (await QueueAsync($"revoke last {id} --force")).Errors, StringComparison.Ordinal);
+        Assert.EndsWith("dead letters", (await QueueAsync("list --prefix last")).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Blocked_group_is_listed_and_cancelled_without_the_other_groups()
+    {
+        string dead = (await QueueAsync("enqueue cancelled 1 --group-id a&b")).Output;
+        await QueueAsync($"nack cancelled {(await QueueAsync("dequeue cancelled --ttl 1h")).Output.Split('\t')[0]} --outcome rejected");
+        string waiting = (await QueueAsync("enqueue cancelled 2 --group-id a&b")).Output;
+        string other = (await QueueAsync("enqueue cancelled 3 --group-id other")).Output;
+
+        Assert.Matches(
+            $"BLOCKED BY DEAD LETTER.*\n{waiting} .* a&b +{dead} +2$",
+            (await QueueAsync("messages cancelled --group-id a&b")).Output
+        );
+        Assert.Equal(125, (await QueueAsync("purge cancelled --state all --group-id ")).ExitCode);
+        Assert.Equal(125, (await QueueAsync("purge cancelled --state all --group-id a&b --if-count 3")).ExitCode);
+        Assert.Equal((0, "2 purged", ""), await QueueAsync("purge cancelled --state all --group-id a&b --if-count 2"));
+
+        Assert.Matches($"^MESSAGE.* GROUP .*\n{other} .* other +3$", (await QueueAsync("messages cancelled")).Output);
     }
 
     [Fact]

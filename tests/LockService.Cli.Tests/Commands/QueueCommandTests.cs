@@ -42,6 +42,23 @@ public sealed class QueueCommandTests(ServiceFixture service)
     }
 
     [Fact]
+    public async Task Job_that_always_hangs_becomes_a_dead_letter_and_overlaps_no_other_job_of_its_group()
+    {
+        // A job that finds the file locked overlaps another one.
+        const string Script = """
+            lockctl queue set $NAME --max-hold 2s --max-deliveries 3 --backoff 0 --on-dead-letter continue > /dev/null 2>&1
+            for body in 1 2; do lockctl queue enqueue $NAME $body --group-id one > /dev/null; done
+            job='exec 9> ../running; flock -n 9 || echo overlap >> runs; read -r body; echo $body >> runs; [ $body = 2 ] || sleep 600'
+            for worker in a b c; do lockctl queue consume $NAME --ttl 10s -- sh -c "$job" 2> /dev/null & done
+            until grep -qs 2 runs; do sleep 0.1; done
+            lockctl queue messages $NAME --state dead | grep -c 'Ran out of time'
+            kill $(jobs -p); wait
+            """;
+
+        Assert.Equal("status 0\n1\nfile ./runs: 1\n1\n1\n2", await ShellScript.RunAsync(service.Address, Script));
+    }
+
+    [Fact]
     public async Task Command_that_exits_with_0_after_a_signal_to_its_process_group_does_not_acknowledge()
     {
         await using LockServiceClient client = service.NewClient();
