@@ -37,9 +37,9 @@ internal sealed partial class Renewals(
         lock (_gate)
         {
             _timer ??= Background.CreateTimer(clock, OnTimer);
-            var entry = new Entry(lease, ttl, holder) { DueIn = lease.Remaining - (ttl * 2 / 3), SetAt = clock.GetTimestamp() };
+            var entry = new Entry(lease, ToTicks(ttl), holder) { DueAt = clock.GetTimestamp() + ToTicks(lease.Remaining - (ttl * 2 / 3)) };
             _held.Add(lease, entry);
-            FireWithin(entry.DueIn);
+            FireBy(entry.DueAt);
         }
     }
 
@@ -64,19 +64,8 @@ internal sealed partial class Renewals(
     }
 
     /// <summary>Renews leases immediately, to find out whether they were revoked.</summary>
-    /// <param name="isSuspect">Selects the leases by their holder.</param>
-    internal void RenewNow(Func<LeaseHandle?, bool> isSuspect)
-    {
-        lock (_gate)
-        {
-            foreach (Entry entry in _held.Values.Where(entry => isSuspect(entry.Holder)))
-            {
-                entry.IsUrgent = true;
-            }
-        }
-
-        SendDue();
-    }
+    /// <param name="fencingToken">The token of the leases; null for all.</param>
+    internal void RenewNow(long? fencingToken) => SendDue(isSuspect: entry => fencingToken is null || entry.FencingToken == fencingToken);
 
     /// <summary>Stops renewing a lease. A renewal in flight may still reach the service, which is harmless.</summary>
     internal void Remove(Lease lease)
@@ -86,7 +75,7 @@ internal sealed partial class Renewals(
             bool wasRemoved = _held.Remove(lease);
             if (wasRemoved && _held.Count == 0)
             {
-                SetTimer();
+                SetTimer(long.MaxValue);
             }
         }
     }
@@ -103,7 +92,7 @@ internal sealed partial class Renewals(
     {
         try
         {
-            SendDue();
+            SendDue(isSuspect: _ => false);
         }
         catch (Exception)
         {
@@ -112,35 +101,47 @@ internal sealed partial class Renewals(
         }
     }
 
-    private void SendDue()
+    private void SendDue(Func<Entry, bool> isSuspect)
     {
-        Entry[] batch = [];
+        List<Entry> batch = [];
         long now = clock.GetTimestamp();
         lock (_gate)
         {
-            foreach (Lease ended in _held.Keys.Where(lease => !lease.NeedsRenewal).ToArray())
+            // Each revocation in the service and each renewal of the shortest lease comes here, beside any number of other leases. So
+            // this one pass only compares numbers. It includes leases that are almost due, so that their schedules converge on one request.
+            List<Entry> candidates = [];
+            long nextDueAt = long.MaxValue;
+            foreach (Entry entry in _held.Values)
             {
-                _held.Remove(ended);
-            }
-
-            if (_held.Values.Any(entry => entry.IsUrgent || TimeUntilDue(entry) <= TimeSpan.Zero))
-            {
-                // Include leases that are almost due, so that their schedules converge on one request.
-                batch = [.. _held.Values.Where(entry => entry.IsUrgent || TimeUntilDue(entry) <= entry.Ttl / 6)];
-                foreach (Entry entry in batch)
+                if (entry.IsAlmostDue(now) || isSuspect(entry))
                 {
-                    // An extra renewal may hang on a frozen instance too, so it must not postpone the resend, which fails over.
-                    bool keepsResend = entry.IsUrgent && entry.IsResend && TimeUntilDue(entry) > TimeSpan.Zero;
-                    if (!keepsResend)
-                    {
-                        (entry.DueIn, entry.SetAt, entry.IsResend) = (entry.ResendAfter, now, true);
-                    }
-
-                    entry.IsUrgent = false;
+                    candidates.Add(entry);
+                }
+                else
+                {
+                    nextDueAt = Math.Min(nextDueAt, entry.DueAt);
                 }
             }
 
-            SetTimer();
+            bool isAnyDue = candidates.Exists(entry => entry.DueAt <= now || isSuspect(entry));
+            foreach (Entry entry in candidates)
+            {
+                if (isAnyDue && !entry.Lease.NeedsRenewal)
+                {
+                    _held.Remove(entry.Lease);
+                    continue;
+                }
+
+                if (isAnyDue)
+                {
+                    entry.RecordSend(now, isExtra: isSuspect(entry));
+                    batch.Add(entry);
+                }
+
+                nextDueAt = Math.Min(nextDueAt, entry.DueAt);
+            }
+
+            SetTimer(nextDueAt);
         }
 
         foreach (Entry[] part in batch.Chunk(maxBatchSize))
@@ -153,7 +154,7 @@ internal sealed partial class Renewals(
     {
         try
         {
-            long resendAt = sentAt + (long)(batch.Min(entry => entry.ResendAfter).TotalSeconds * clock.TimestampFrequency);
+            long resendAt = sentAt + batch.Min(entry => entry.ResendAfter);
             using var limit = new CancellationTokenSource(Durations.Max(batch.Max(entry => entry.Lease.Remaining), TimeSpan.Zero));
             IReadOnlyDictionary<string, TimeSpan?> result = await renew([.. batch.Select(entry => entry.Lease.Id)], resendAt, limit.Token)
                 .ConfigureAwait(false);
@@ -164,7 +165,7 @@ internal sealed partial class Renewals(
                     if (result.GetValueOrDefault(entry.Lease.Id) is { } duration)
                     {
                         entry.Lease.Extend(sentAt, duration);
-                        (entry.DueIn, entry.SetAt, entry.IsResend) = (duration / 3, sentAt, false);
+                        (entry.DueAt, entry.IsResend) = (sentAt + ToTicks(duration / 3), false);
                     }
                     else
                     {
@@ -180,49 +181,57 @@ internal sealed partial class Renewals(
         }
     }
 
-    private TimeSpan TimeUntilDue(Entry entry) => entry.DueIn - clock.GetElapsedTime(entry.SetAt);
+    private long ToTicks(TimeSpan time) => (long)(time.TotalSeconds * clock.TimestampFrequency);
 
     /// <summary>Without leases the timer is stopped, so it needs no disposal.</summary>
-    private void SetTimer()
+    private void SetTimer(long dueAt)
     {
         _timerDueAt = long.MaxValue;
-        if (_held.Count > 0)
-        {
-            FireWithin(_held.Values.Min(TimeUntilDue));
-        }
-        else
+        if (dueAt == long.MaxValue)
         {
             _timer?.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         }
+
+        FireBy(dueAt);
     }
 
-    private void FireWithin(TimeSpan delay)
+    private void FireBy(long dueAt)
     {
-        long dueAt = clock.GetTimestamp() + (long)(delay.TotalSeconds * clock.TimestampFrequency);
         if (dueAt < _timerDueAt)
         {
             _timerDueAt = dueAt;
-            _timer!.Change(Durations.Max(delay, s_minTimerDelay), Timeout.InfiniteTimeSpan);
+            _timer!.Change(Durations.Max(clock.GetElapsedTime(clock.GetTimestamp(), dueAt), s_minTimerDelay), Timeout.InfiniteTimeSpan);
         }
     }
 
     private static readonly TimeSpan s_minTimerDelay = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan s_delayAfterError = TimeSpan.FromMilliseconds(50);
 
-    private sealed record Entry(Lease Lease, TimeSpan Ttl, LeaseHandle? Holder)
+    /// <summary>Its times are in the ticks of the clock's timestamps.</summary>
+    private sealed record Entry(Lease Lease, long Ttl, LeaseHandle? Holder)
     {
-        /// <summary>The time from <see cref="SetAt"/> until the next renewal.</summary>
-        internal TimeSpan DueIn { get; set; }
+        internal long? FencingToken { get; } = Holder?.FencingToken;
 
-        internal long SetAt { get; set; }
+        /// <summary>The timestamp of the next renewal.</summary>
+        internal long DueAt { get; set; }
 
         /// <summary>Whether the next renewal is a resend, because the last one has not succeeded.</summary>
         internal bool IsResend { get; set; }
 
-        /// <summary>Asks for an extra renewal at once.</summary>
-        internal bool IsUrgent { get; set; }
+        internal long ResendAfter => Ttl / 12;
 
-        internal TimeSpan ResendAfter => Ttl / 12;
+        /// <summary>Whether half of the interval has passed. A lease whose renewal has just been sent does not join the next request.</summary>
+        internal bool IsAlmostDue(long now) => DueAt - now <= (IsResend ? ResendAfter / 2 : Ttl / 6);
+
+        internal void RecordSend(long now, bool isExtra)
+        {
+            // An extra renewal may hang on a frozen instance too, so it must not postpone the resend, which fails over.
+            bool keepsResend = isExtra && IsResend && DueAt > now;
+            if (!keepsResend)
+            {
+                (DueAt, IsResend) = (now + ResendAfter, true);
+            }
+        }
     }
 
     private static partial class Log

@@ -74,7 +74,7 @@ internal sealed class RevokedLeases(EventStream events, Renewals renewals, TimeP
         await foreach (SseItem<byte[]> item in events.WatchAsync("/v1/leases/revoked", cancellationToken).ConfigureAwait(false))
         {
             long? token = JsonSerializer.Deserialize(item.Data, ContractJson.Of<RevokedLeaseReply>())!.FencingToken;
-            renewals.RenewNow(holder => token is null || holder?.FencingToken == token);
+            renewals.RenewNow(token);
         }
     }
 }

@@ -76,6 +76,38 @@ public sealed class RenewalsTests
         }
     }
 
+    [Fact]
+    public void Short_lease_and_foreign_revocations_do_not_read_the_clock_for_each_other_lease()
+    {
+        var clock = new CountingClock();
+        var renewals = new Renewals(RenewAsync, 1_000, clock, NullLogger.Instance);
+        TimeSpan[] ttls = [TimeSpan.FromMinutes(1), .. Enumerable.Repeat(TimeSpan.FromHours(1), 1_000)];
+        Lease[] leases = Array.ConvertAll(ttls, ttl => new Lease("id", clock.GetTimestamp(), ttl, TimeSpan.Zero, clock));
+        leases.Zip(ttls).ToList().ForEach(pair => renewals.Add(pair.First, pair.Second));
+        int before = clock.Reads;
+
+        clock.Advance(TimeSpan.FromSeconds(21));
+        renewals.RenewNow(fencingToken: 17);
+
+        Assert.InRange(clock.Reads - before, 1, 100);
+        Assert.True(leases[0].Remaining > TimeSpan.FromSeconds(50));
+        Array.ForEach(leases, lease => lease.Dispose());
+
+        static Task<IReadOnlyDictionary<string, TimeSpan?>> RenewAsync(string[] ids, long resendAt, CancellationToken cancellationToken) =>
+            Task.FromResult<IReadOnlyDictionary<string, TimeSpan?>>(ids.ToDictionary(id => id, _ => (TimeSpan?)TimeSpan.FromMinutes(1)));
+    }
+
+    private sealed class CountingClock : FakeTimeProvider
+    {
+        internal int Reads { get; private set; }
+
+        public override long GetTimestamp()
+        {
+            Reads++;
+            return base.GetTimestamp();
+        }
+    }
+
     /// <summary>Throws when it is read during the first timer callback.</summary>
     private sealed class FailingClock : TimeProvider
     {
