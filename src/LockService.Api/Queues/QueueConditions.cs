@@ -65,23 +65,6 @@ internal readonly record struct DeliveryInQuery(string Version) : IEndpointParam
         );
 }
 
-/// <summary>Whether a revoked delivery fails without waiting for the end of its lease.</summary>
-internal readonly record struct ForcedRevocationInQuery(bool IsForced) : IEndpointParameterMetadataProvider
-{
-    private const string Parameter = "force";
-
-    public static ValueTask<ForcedRevocationInQuery> BindAsync(HttpContext context) =>
-        new(new ForcedRevocationInQuery(QueryFlags.Read(context, Parameter)));
-
-    public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) =>
-        builder.Metadata.Add(
-            QueryFlags.Describe(
-                Parameter,
-                "Fail the delivery at once. Use it only if the consumer has stopped, or its work could overlap the next delivery."
-            )
-        );
-}
-
 /// <summary>The state of a queue after which no message may have been enqueued.</summary>
 /// <param name="Value">Null for no condition.</param>
 internal readonly record struct AsOfInQuery(string? Value) : IEndpointParameterMetadataProvider
