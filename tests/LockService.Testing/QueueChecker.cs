@@ -9,7 +9,8 @@ namespace LockService.Testing;
 /// <remarks>
 /// Callers also report operations with an unknown outcome. Such an enqueue may have added its message once, such a dequeue may have leased
 /// any messages, and such an ack, nack or extension may take effect at any later time. A rejection ends the deliveries of a message as an
-/// acknowledgement does, so callers record it as one and set <see cref="Delivery.IsRejection"/>.
+/// acknowledgement does, so callers record it as one and set <see cref="Delivery.IsRejection"/>. If dead letters block their groups and
+/// are redriven, callers use <see cref="RejectingForRedrive"/> instead.
 /// </remarks>
 public sealed class QueueChecker(TimeProvider clock)
 {
@@ -84,6 +85,16 @@ public sealed class QueueChecker(TimeProvider clock)
         delivery.HeldUntil = Math.Min(delivery.HeldUntil, Now);
     }
 
+    /// <summary>
+    /// Records that a rejection is about to be sent, whose dead letter will be redriven. Like any nack it leaves the message first in its
+    /// group, but the delivery count may start again.
+    /// </summary>
+    public void RejectingForRedrive(Delivery delivery)
+    {
+        LettingGo(delivery);
+        delivery.RejectedAt = Now;
+    }
+
     /// <summary>Records a successful acknowledgement.</summary>
     public void Acknowledged(Delivery delivery)
     {
@@ -145,7 +156,7 @@ public sealed class QueueChecker(TimeProvider clock)
         return violations;
     }
 
-    private static void CheckMessage(string body, Delivery[] deliveries, List<string> violations)
+    private void CheckMessage(string body, Delivery[] deliveries, List<string> violations)
     {
         foreach (Delivery acknowledged in deliveries.Where(delivery => delivery.AcknowledgedAt is not null))
         {
@@ -169,7 +180,8 @@ public sealed class QueueChecker(TimeProvider clock)
         violations.AddRange(deliveries.Where(delivery => delivery.WasLostEarly).Select(_ => $"lost before its lease had ended: {body}"));
         // Sort by delivery count, not by arrival time: a delayed response can arrive after its lease has expired and the message was
         // redelivered. Deliveries with the same count stay in arrival order, because a consumer must receive a message to release it.
-        Delivery[] inOrder = [.. deliveries.OrderBy(delivery => delivery.DeliveryCount)];
+        (int Rejections, int Count) RankOf(Delivery delivery) => (CountRejectionsBefore(delivery, deliveries), delivery.DeliveryCount);
+        Delivery[] inOrder = [.. deliveries.OrderBy(RankOf)];
         for (int i = 1; i < inOrder.Length; i++)
         {
             // An earlier consumer held the message at least until HeldUntil.
@@ -181,12 +193,19 @@ public sealed class QueueChecker(TimeProvider clock)
 
         if (
             inOrder[0].DeliveryCount < 1
-            || inOrder.Zip(inOrder.Skip(1)).Any(pair => pair.First.DeliveryCount == pair.Second.DeliveryCount && !pair.First.MayBeReleased)
+            || inOrder.Zip(inOrder.Skip(1)).Any(pair => RankOf(pair.First) == RankOf(pair.Second) && !pair.First.MayBeReleased)
         )
         {
             violations.Add($"delivery counts {string.Join(',', deliveries.Select(delivery => delivery.DeliveryCount))}: {body}");
         }
     }
+
+    /// <summary>
+    /// Counts the other deliveries of a message that were rejected for a redrive before this one. A delivery whose lease had ended by then
+    /// came first, however late its response arrived.
+    /// </summary>
+    private int CountRejectionsBefore(Delivery delivery, IEnumerable<Delivery> all) =>
+        all.Count(other => other != delivery && other.RejectedAt < Math.Min(delivery.ReceivedAt, delivery.SentAt + Ticks(delivery.Lease)));
 
     /// <summary>
     /// Checks one message group. No two of its messages may be leased at the same time. For one producer and priority, a message must not
@@ -248,7 +267,8 @@ public sealed class QueueChecker(TimeProvider clock)
             long laterReceived = long.MaxValue;
             foreach (Enqueue enqueue in line.OrderByDescending(enqueue => enqueue.Index))
             {
-                if (deliveries[enqueue.Body].FirstOrDefault(delivery => delivery.DeliveryCount == 1) is { } first)
+                IEnumerable<Delivery> all = deliveries[enqueue.Body];
+                if (all.FirstOrDefault(delivery => delivery.DeliveryCount == 1 && CountRejectionsBefore(delivery, all) == 0) is { } first)
                 {
                     if (first.SentAt > laterReceived)
                     {
@@ -298,15 +318,20 @@ public sealed class QueueChecker(TimeProvider clock)
         /// <summary>The message's body.</summary>
         public string Body { get; internal init; } = "";
 
-        internal long SentAt { get; init; }
+        /// <summary>When the dequeue was sent.</summary>
+        public long SentAt { get; internal init; }
 
-        internal long ReceivedAt { get; init; }
+        /// <summary>When its response arrived.</summary>
+        public long ReceivedAt { get; internal init; }
+
+        internal long? RejectedAt { get; set; }
 
         internal TimeSpan Lease { get; init; }
 
         internal int DeliveryCount { get; init; }
 
-        internal long HeldUntil { get; set; }
+        /// <summary>Until when the consumer certainly holds the message.</summary>
+        public long HeldUntil { get; internal set; }
 
         internal long? AcknowledgedAt { get; set; }
 

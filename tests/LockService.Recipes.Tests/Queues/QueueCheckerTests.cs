@@ -224,6 +224,23 @@ public sealed class QueueCheckerTests
         Assert.Equal(["delivered before an earlier one of its group was done: b"], _checker.Violations());
     }
 
+    [Theory]
+    [InlineData("a", "b", null)]
+    [InlineData("b", "a", "delivered before an earlier one of its group was done: b")]
+    public void Redriven_message_restarts_its_count_and_must_stay_first_in_its_group(string first, string second, string? violation)
+    {
+        EnqueueInGroup("a", "b");
+        _checker.LettingGo(Deliver("a"));
+        Pass(1);
+        _checker.RejectingForRedrive(Deliver("a", count: 2));
+        Pass(1);
+        Acknowledge(Deliver(first));
+        Pass(1);
+        Acknowledge(Deliver(second));
+
+        Assert.Equal(violation, _checker.Violations().SingleOrDefault());
+    }
+
     [Fact]
     public void Ungrouped_message_may_overtake_a_group()
     {

@@ -13,7 +13,7 @@ namespace LockService.Simulation.Workloads;
 
 /// <summary>
 /// The queue workload. Producers enqueue with and without idempotency keys and message groups. Consumers acknowledge, fail, release,
-/// reject, extend, crash, or respond too late, until the queue is empty.
+/// reject, extend, crash, hang, or respond too late, until the queue is empty.
 /// </summary>
 internal sealed class QueueWorkload : IWorkload
 {
@@ -24,6 +24,7 @@ internal sealed class QueueWorkload : IWorkload
     private readonly QueueChecker _checker;
     private readonly CommandClient _commands;
     private readonly TimeSpan _lease;
+    private readonly HungHandlers _hung;
     private int _producers;
     private int _keys;
     private bool _isDrained;
@@ -34,6 +35,7 @@ internal sealed class QueueWorkload : IWorkload
         _commands = new CommandClient(cluster, Name);
         _checker = new QueueChecker(cluster.Outside.Clock);
         _lease = TimeSpan.FromMilliseconds(_random.Next(500, 3_000));
+        _hung = new HungHandlers(cluster, Name, _checker, _lease);
     }
 
     public async Task RunAsync()
@@ -51,6 +53,7 @@ internal sealed class QueueWorkload : IWorkload
             await PauseAsync(100, 200);
         }
 
+        Task limiting = _random.Next(3) == 0 ? Task.CompletedTask : _hung.SetLimitAsync();
         int producers = _producers = _random.Next(1, 4);
         Task[] consumers = [.. Enumerable.Range(0, _random.Next(1, 6)).Select(_ => ConsumeAsync())];
         await Task.WhenAll(Enumerable.Range(0, producers).Select(producer => ProduceAsync(producer, _random.Next(5, 40))));
@@ -60,7 +63,7 @@ internal sealed class QueueWorkload : IWorkload
         }
 
         _isDrained = true;
-        await Task.WhenAll(consumers);
+        await Task.WhenAll([limiting, .. consumers]);
     }
 
     /// <summary>Drains the queue once more. An enqueue with an unknown outcome may have been applied after the consumers stopped.</summary>
@@ -75,7 +78,7 @@ internal sealed class QueueWorkload : IWorkload
     }
 
     public IEnumerable<CheckReport> Check(FaultTimes faults) =>
-        [new CheckReport("queue", _checker.Violations(), new Dictionary<string, double>())];
+        [new CheckReport("queue", [.. _checker.Violations(), .. _hung.Violations(faults)], new Dictionary<string, double>())];
 
     private async Task ProduceAsync(int producer, int turns)
     {
@@ -233,6 +236,12 @@ internal sealed class QueueWorkload : IWorkload
             case 7:
                 delivery.IsRejection = true;
                 break;
+            case 8:
+                await _hung.HangAsync(message, delivery);
+                return;
+            case 9:
+                await _hung.RevokeAsync(message, delivery);
+                return;
             default:
                 await PauseAsync(0, 30);
                 break;

@@ -91,17 +91,35 @@ internal static class QueueMutants
             "A search leaves out the messages that the tail does not count.",
             new(Queues + "Indexing/QueueIndex.cs", "message.Name.Number < end &&", "")
         ),
+        Of(
+            "extension-trusts-cached-limit",
+            "An extension checks that the queue's maximum hold has not changed.",
+            new(Queues + "Deliveries/DeliveryOperations.cs", "isExtension ? tail.Record.PauseVersion : null", "null"),
+            workload: "queues"
+        ),
+        Of(
+            "extension-restarts-hold",
+            "A hold counts from the start of its delivery.",
+            new(Queues + "Storage/DeliveryRecord.cs", "Deliveries is [.., { HeldSince: 0 }]", "Deliveries is [.., _]"),
+            workload: "queues"
+        ),
+        Of(
+            "revocation-redelivers-at-once",
+            "A revoked message stays leased until its lease ends.",
+            new(Queues + "Administration/MessageEditor.cs", "if (isForced)", "if (true)"),
+            workload: "queues"
+        ),
     ];
 
-    private static (Mutant, string?) Of(string name, string guard, Edit edit) =>
+    private static (Mutant, string?) Of(string name, string guard, Edit edit, string workload = "mixedQueues") =>
         (
             new()
             {
                 Name = name,
                 Guard = guard,
-                Checker = "queue model",
+                Checker = workload == "queues" ? "queue" : "queue model",
                 Edits = [edit],
             },
-            "mixedQueues"
+            workload
         );
 }

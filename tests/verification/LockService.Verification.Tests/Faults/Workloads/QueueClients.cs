@@ -8,9 +8,10 @@ namespace LockService.Verification.Tests.Faults.Workloads;
 
 /// <summary>
 /// The clients of one queue. Producers enqueue with and without idempotency keys and message groups. Consumers acknowledge, fail, release,
-/// reject, extend, crash, or respond too late. Producers pause while the backlog is long, so that the queue can always be drained.
+/// reject, extend, crash, respond too late, or have their deliveries revoked. Producers pause while the backlog is long, so that the queue
+/// can always be drained. With <paramref name="stopsGroups"/>, dead letters block their groups, and an operator redrives them.
 /// </summary>
-internal sealed class QueueClients(string name, ServiceCaller caller, ConcurrentDictionary<string, int> unknown, int seed)
+internal sealed class QueueClients(string name, bool stopsGroups, ServiceCaller caller, ConcurrentDictionary<string, int> unknown, int seed)
 {
     private const int Producers = 3;
     private const int Consumers = 6;
@@ -23,14 +24,15 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
     private long _length;
     private int _producers = Producers;
     private int _keys;
+    private long _redriven;
+    private int _revoked;
 
     /// <summary>Runs until cancelled, and then until the queue is empty or the grace period ends.</summary>
     internal async Task RunAsync(CancellationToken stop)
     {
         using var grace = new GracePeriod(stop);
         using var drained = new CancellationTokenSource();
-        // Only a rejection may cause a dead letter, and a short backoff lets the queue drain soon. No client redrives, so a dead letter
-        // must not block its group.
+        // Only a rejection may cause a dead letter, and a short backoff lets the queue drain soon.
         await caller.SettleAsync(
             0,
             $"/v1/queues/{name}",
@@ -39,13 +41,13 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
                 maxDeliveries = 0,
                 backoffMs = 100,
                 maxBackoffMs = 500,
-                onDeadLetter = "continue",
+                onDeadLetter = stopsGroups ? "stop" : "continue",
             },
             $"{name}-settings",
             grace.Over,
             HttpMethod.Put
         );
-        Task watching = WatchAsync(drained.Token);
+        Task watching = Task.WhenAll(WatchAsync(drained.Token), KeepRedrivingAsync(new Random(~seed), drained.Token));
         Task[] consumers =
         [
             .. Enumerable.Range(0, Consumers).Select(consumer => ConsumeAsync(new Random(seed - consumer - 1), drained.Token, grace.Over)),
@@ -70,6 +72,7 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
             return true;
         }
 
+        await RedriveAsync(instance: 0);
         await TakeAsync(new Random(seed), 100, (_, message, delivery) => AcknowledgeAsync(0, message, delivery));
         return false;
     }
@@ -84,6 +87,8 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
                 ["delivered"] = _checker.Deliveries,
                 ["acknowledged"] = _checker.Acknowledgements,
                 ["dead letters"] = _checker.DeadLetters,
+                ["redriven"] = _redriven,
+                ["revoked"] = _revoked,
             }
         );
 
@@ -240,9 +245,17 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
                 delivery.MayBeReleased = releases && nacked != CallOutcome.Rejected;
                 Count("unresolved", when: nacked == CallOutcome.Unknown);
                 return;
+            case 7 when stopsGroups:
+                _checker.RejectingForRedrive(delivery);
+                Reply? rejected = await caller.PostAsync(instance, Path("nack"), new { leaseIds = Lease(message), outcome = "rejected" });
+                Count("unresolved", when: caller.Judge(rejected, $"Rejection in {name}", 410) == CallOutcome.Unknown);
+                return;
             case 7:
                 delivery.IsRejection = true;
                 break;
+            case 8:
+                await RevokeAsync(random, message, delivery);
+                return;
             case < 14:
                 await AcknowledgeUnderKeyAsync(instance, message, delivery, giveUp);
                 return;
@@ -265,6 +278,67 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
         }
 
         Count("unresolved", when: outcome == CallOutcome.Unknown);
+    }
+
+    /// <summary>
+    /// Has a delivery revoked. Unless that is forced, the consumer works until its lease ends, and the checker reports any delivery of its
+    /// message or its group before then.
+    /// </summary>
+    private async Task RevokeAsync(Random random, JsonElement message, QueueChecker.Delivery delivery)
+    {
+        string path = Path($"messages/{message.GetProperty("messageId").GetString()}");
+        Reply? seen = await caller.GetAsync(random.Next(caller.Count), path);
+        if (caller.Judge(seen, $"Message in {name}", 404) != CallOutcome.Done || _checker.Now >= delivery.HeldUntil)
+        {
+            // The version could be that of another consumer's delivery.
+            return;
+        }
+
+        string force = "false";
+        if (random.Next(3) == 0)
+        {
+            _checker.LettingGo(delivery);
+            force = "true";
+        }
+
+        // During an upgrade, a build that would redeliver at once rejects the parameter with 400.
+        string version = seen!.Body.GetProperty("version").GetString()!;
+        Reply? reply = await caller.PostAsync(random.Next(caller.Count), $"{path}/revoke?version={version}&force={force}", new { });
+        if (caller.Judge(reply, $"Revocation in {name}", 400, 404, 412) != CallOutcome.Done)
+        {
+            return;
+        }
+
+        Interlocked.Increment(ref _revoked);
+        Reply? extended = await caller.PostAsync(random.Next(caller.Count), Path("extend"), new { leaseIds = Lease(message) });
+        if (caller.Judge(extended, $"Extension in {name}", 410) == CallOutcome.Done)
+        {
+            caller.Report($"The revoked delivery of {delivery.Body} in {name} was extended.");
+        }
+    }
+
+    private async Task KeepRedrivingAsync(Random random, CancellationToken drained)
+    {
+        while (!drained.IsCancellationRequested)
+        {
+            // Leave time in which a blocked group could wrongly continue.
+            await PauseAsync(random.Next(500, 1_500));
+            await RedriveAsync(random.Next(caller.Count));
+        }
+    }
+
+    private async Task RedriveAsync(int instance)
+    {
+        if (!stopsGroups)
+        {
+            return;
+        }
+
+        Reply? reply = await caller.PostAsync(instance, Path("redrive"), new { });
+        if (caller.Judge(reply, $"Redrive of {name}", 404) == CallOutcome.Done)
+        {
+            Interlocked.Add(ref _redriven, reply!.Number("redriven"));
+        }
     }
 
     private async Task AcknowledgeAsync(int instance, JsonElement message, QueueChecker.Delivery delivery)
@@ -317,7 +391,7 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
         }
     }
 
-    /// <returns>The number of messages that are not dead, or null if the read failed.</returns>
+    /// <returns>The number of messages that are still to be delivered, or null if the read failed.</returns>
     private async Task<long?> LengthAsync()
     {
         Reply? reply = await caller.GetAsync(Random.Shared.Next(caller.Count), $"/v1/queues/{name}");
@@ -332,7 +406,7 @@ internal sealed class QueueClients(string name, ServiceCaller caller, Concurrent
         }
 
         _checker.DeadLetters = reply!.Number("deadLettered");
-        return reply.Number("ready") + reply.Number("delayed") + reply.Number("leased");
+        return reply.Number("ready") + reply.Number("delayed") + reply.Number("leased") + (stopsGroups ? reply.Number("deadLettered") : 0);
     }
 
     private static string[] Lease(JsonElement message) => [message.GetProperty("leaseId").GetString()!];

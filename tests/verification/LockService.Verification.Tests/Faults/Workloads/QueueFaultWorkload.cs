@@ -14,7 +14,11 @@ internal sealed class QueueFaultWorkload : IWorkload
     internal QueueFaultWorkload(ServiceCaller caller, int seed)
     {
         _caller = caller;
-        _queues = [new QueueClients("first", caller, _unknown, seed), new QueueClients("second", caller, _unknown, seed + 1_000)];
+        _queues =
+        [
+            new QueueClients("first", stopsGroups: true, caller, _unknown, seed),
+            new QueueClients("second", stopsGroups: false, caller, _unknown, seed + 1_000),
+        ];
     }
 
     public string Name => "queues";
