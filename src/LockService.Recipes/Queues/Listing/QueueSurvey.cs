@@ -26,7 +26,7 @@ internal sealed class QueueSurvey(QueueTree tree)
     /// <summary>The segments, in delivery order.</summary>
     internal SegmentName[] Segments { get; private set; } = [];
 
-    /// <summary>The time of the last acknowledgement, pause or resume, in Unix milliseconds.</summary>
+    /// <summary>The time of the last acknowledgement or change of <see cref="QueueTree.PauseVersion"/>, in Unix milliseconds.</summary>
     internal long RestartedAtMs { get; private set; }
 
     /// <summary>The zxid of the latest change of a message's state that the <see cref="Sizes"/> include.</summary>

@@ -270,10 +270,32 @@ public sealed class QueueIndexTests
         });
 
     [Theory]
-    [InlineData(40, false)]
-    [InlineData(40, true)]
-    [InlineData(300, false)]
-    public Task Blocked_messages_in_many_segments_delay_no_delivery_by_a_round_trip_for_each_segment(int segments, bool wereDelayed) =>
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Blocked_messages_in_many_segments_delay_no_delivery_by_a_round_trip_for_each_segment(bool wereDelayed) =>
+        CheckRoundTripsAsync(segments: 40, wereDelayed);
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public Task Blocked_messages_in_300_segments_delay_no_delivery_by_more_than_30_round_trips() =>
+        CheckRoundTripsAsync(300, wereDelayed: false);
+
+    [Fact]
+    public Task Index_lists_a_long_blocked_backlog_in_replies_of_bounded_size() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance producer = cluster.StartWithoutSweeps();
+            await EnqueueAsync(producer.Queues, Enumerable.Repeat(Message(0, "blocked"), 12 * SegmentName.Size).Append(Message(1, null)));
+            await LeaseAsync(producer.Queues);
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance consumer = cluster.StartWithoutSweeps(network: network);
+
+            Assert.Equal([1], await NumbersAsync(consumer.Queues));
+
+            Assert.InRange(network.LargestReply, 100_000, consumer.Get<BatchedReads>().MaxReplyBytes);
+        });
+
+    private static Task CheckRoundTripsAsync(int segments, bool wereDelayed) =>
         Scenario.RunAsync(async cluster =>
         {
             await using CoordinationInstance producer = StartWithClock(cluster);
@@ -299,21 +321,6 @@ public sealed class QueueIndexTests
             }
 
             Assert.True(roundTrips.Max() <= 30, $"The first delivery took {roundTrips[0]} round trips, the slowest {roundTrips.Max()}.");
-        });
-
-    [Fact]
-    public Task Index_lists_a_long_blocked_backlog_in_replies_of_bounded_size() =>
-        Scenario.RunAsync(async cluster =>
-        {
-            await using CoordinationInstance producer = cluster.StartWithoutSweeps();
-            await EnqueueAsync(producer.Queues, Enumerable.Repeat(Message(0, "blocked"), 12 * SegmentName.Size).Append(Message(1, null)));
-            await LeaseAsync(producer.Queues);
-            VirtualNetwork network = cluster.NewNetwork();
-            await using CoordinationInstance consumer = cluster.StartWithoutSweeps(network: network);
-
-            Assert.Equal([1], await NumbersAsync(consumer.Queues));
-
-            Assert.InRange(network.LargestReply, 100_000, consumer.Get<BatchedReads>().MaxReplyBytes);
         });
 
     /// <summary>Counts the bytes from ZooKeeper at two new instances after their first deliveries, and again after a reconnect.</summary>
