@@ -1,6 +1,8 @@
 using System.Text;
+using System.Text.Json.Serialization;
 using LockService.Api.Access;
 using LockService.Api.Http;
+using LockService.Api.Principals;
 using LockService.Api.Settings;
 using Microsoft.AspNetCore.Http.HttpResults;
 
@@ -31,6 +33,8 @@ internal static class ConsoleEndpoints
             .WithPermission(RouteAccess.Service, area: PublicEndpointGroup.Console);
         console.MapMethods("", Methods.GetAndHead, GetPage);
         console.MapMethods("/{file}", Methods.GetAndHead, GetFile);
+        // Every authenticated client may ask who it is.
+        routes.MapGet("/console/principal", GetPrincipal).ExcludeFromDescription().WithPermission(kind: null);
         routes
             .MapMethods("/", Methods.GetAndHead, GetRoot)
             .ExcludeFromDescription()
@@ -42,6 +46,15 @@ internal static class ConsoleEndpoints
         request.GetTypedHeaders().Accept.Any(type => type.MediaType == "text/html")
             ? TypedResults.Redirect("~/console")
             : TypedResults.NotFound();
+
+    private static JsonHttpResult<ConsolePrincipal> GetPrincipal(HttpContext context, ResourceKinds kinds)
+    {
+        // Only a permission on all names of a kind matches the empty name.
+        bool isRestricted =
+            context.Caller?.Permissions is { } permissions
+            && kinds.All.Any(kind => permissions.AllowSome(Verb.Read, kind) && !permissions.Allow(Verb.Read, kind, ""));
+        return TypedResults.Json(new ConsolePrincipal(context.Principal, isRestricted), ConsoleJson.Default.ConsolePrincipal);
+    }
 
     private static Results<FileContentHttpResult, NotFound, RedirectHttpResult> GetPage(HttpContext context)
     {
@@ -98,3 +111,12 @@ internal static class ConsoleEndpoints
             );
     }
 }
+
+/// <summary>The console's user.</summary>
+/// <param name="Name">Null if authentication is off.</param>
+/// <param name="IsRestricted">Whether the user may read only some names of a kind, whose lists then leave out the others without an error.</param>
+internal sealed record ConsolePrincipal(string? Name, bool IsRestricted);
+
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
+[JsonSerializable(typeof(ConsolePrincipal))]
+internal sealed partial class ConsoleJson : JsonSerializerContext;

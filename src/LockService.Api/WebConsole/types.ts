@@ -3,6 +3,7 @@
 import type { components, paths } from "../../../clients/typescript/src/contract.js";
 import type { request } from "./Assets/api.js";
 import type { Page } from "./Assets/page.js";
+import type { Reading } from "./Assets/reading.js";
 import type { Scale } from "./Assets/times.js";
 
 /** The request and response bodies, generated from openapi.yaml. */
@@ -35,7 +36,7 @@ export type Loaded<State> = Timed<Tagged<State>>;
 export type EventData = Partial<Record<"key" | "owner" | "candidate" | "member" | "modifiedBy" | "messageId", string>>;
 
 /** An array repeats the parameter. */
-export type Query = Record<string, string | number | number[] | boolean | null | undefined>;
+export type Query = Record<string, string | number | number[] | string[] | boolean | null | undefined>;
 export type Send = typeof request;
 
 export interface RequestOptions {
@@ -80,7 +81,7 @@ export interface View {
 }
 
 /** Describes a primitive to the list view, which shows `Item`s, and to the detail view, which shows a `State`. */
-export interface Kind<Item, State = Item, Watched = undefined> {
+export interface Kind<Item, State = Item> {
   path: string;
   title: string;
   singular: string;
@@ -92,54 +93,67 @@ export interface Kind<Item, State = Item, Watched = undefined> {
   head: string[];
   /** The sort orders by their labels. The highest value comes first. */
   orders: Record<string, (item: Item) => number>;
-  /** Starts polling additional data for both views. Required unless `Watched` is undefined. */
-  watch?: (page: Page) => Watched;
-  row: (item: Timed<Item>, scale: Scale, watched: Watched) => Child[];
+  /** Starts polling the waits, for both views. */
+  watch?: (page: Page) => Reading<Waits>;
+  row: (item: Timed<Item>, scale: Scale, waits?: Waits | null) => Child[];
   /** Replaces the row's cells on a narrow screen. */
-  summary: (item: Timed<Item>, watched: Watched) => Child;
-  create?: { text: string; run: () => Promise<boolean> };
-  load?: (name: string, signal: AbortSignal) => Promise<{ body: State; headers: Headers } | null>;
+  summary: (item: Timed<Item>, waits?: Waits | null) => Child;
+  /** The button that creates a resource. */
+  create?: (page: Page) => Child;
+  load?: (name: string, signal: AbortSignal) => Promise<{ body: State; headers: Headers }>;
   events?: (name: string) => { path: string; query?: Query };
-  status: (state: Timed<State>, watched: Watched) => Label[];
+  status: (state: Timed<State>, waits?: Waits | null) => Label[];
   show: (state: Timed<State>) => Child;
   /** Creates an additional panel of the detail view. */
-  more?: (name: string, page: Page, subject: Subject<Loaded<State>>) => (state: Loaded<State>) => Child;
+  more?: (name: string, subject: Subject<Loaded<State>>) => (state: Loaded<State>) => Child;
   actions: (state: Loaded<State>, name: string) => (Action<Loaded<State>> | false)[];
 }
+
+/** A resource with its `item`, a folder, or an unreadable resource with its `error`. */
+export type Row<Item> = Timed<{ name: string; item?: Timed<Item>; isFolder?: boolean; error?: string }>;
+
+/** The loaded rows of a list, the cursor of its next page, and the number of rows that were read. */
+export type Rows<Item> = { all: Row<Item>[]; next: string | null; seen: number };
+
+/** Reads a value. A long read can pass the part that it has so far to `progress`, unless that part is empty. */
+export type Load<T> = (signal: AbortSignal, earlier: T | undefined, progress: (part: T) => void) => Promise<T>;
+
+/** The milliseconds between two reads. They can depend on the last value, and on how long its read took. */
+export type Pause<T> = number | ((value: T, elapsed: number) => number);
 
 /** A change, with the label of the button that opens its dialog. */
 export type Action<State> = Change<State> & { label: string };
 
-export type Run = (values: Record<string, string>, send: Send) => Promise<unknown>;
+/** Describes a change to the state that a dialog has just read. The result is falsy if that state leaves nothing to change. */
+export type Describe<State> = (state: State, signal: AbortSignal) => Change<State> | false | undefined | Promise<Change<State> | false>;
 
 export interface Change<State> {
   title: string;
-  text?: string;
+  text?: Child;
+  /** The clients that lose something. */
+  names?: string[];
   details?: Child;
   fields?: Field[];
   button: string;
   danger?: boolean;
-  /** Sends the request, on the condition that the state is still the one that the dialog names. */
-  run: Run;
-  /** A second button that appears after a conflict, below the current state. A revocation has none. */
-  anyway?: { button: string; run: (values: Record<string, string>, send: Send, current: State) => Promise<unknown> };
+  /** Sends the request, on the condition that the state is still `expected`. Can resolve with a text that replaces `done`. */
+  run: (values: Record<string, string>, send: Send, expected: State) => Promise<unknown>;
+  /** A button that appears after a conflict, and calls `run` with the current state once that is displayed. A revocation has none. */
+  anyway?: string;
+  /** The report of success. */
+  done?: string;
 }
 
 /** The resource or message that a change acts on. */
 export interface Subject<State> {
   noun: string;
+  page: Page;
   /** Resolves with null if it does not exist. */
-  read: () => Promise<State | null>;
+  read: (signal: AbortSignal) => Promise<State | null>;
   render: (state: State) => Child;
-}
-
-/** The progress of reading whole lists. The times are from `Date.now()`. */
-export interface Scan {
-  /** The number of resources read. */
-  seen: number;
-  startedAt: number;
-  /** Null until everything has been read. */
-  endedAt: number | null;
+  status: (state: State) => Label[];
+  /** Called when a dialog has closed. */
+  changed: () => void;
 }
 
 export interface Field {
@@ -148,7 +162,7 @@ export interface Field {
   hint?: string;
   value?: string | number | bigint;
   rows?: number;
-  options?: Record<string, string>;
+  options?: [value: string, text: string, note?: string][];
   [attribute: string]: unknown;
 }
 
@@ -168,17 +182,13 @@ export interface Lane {
 /** A panel of the overview, with the problems that it contributes to the verdict. */
 export interface Check {
   subject: string;
-  /** Undefined while loading, and null if the user cannot read the data. */
+  /** Undefined while loading, and null if the data could not be read or is old. */
   problems: () => Child[] | null | undefined;
   render: () => Child;
 }
 
-/** The start of a list. `items` is undefined while loading, and null if the user may not read the list. */
-export interface FirstPage<Item> {
-  path: string;
-  items: Item[] | null | undefined;
-  isPartial: boolean;
-}
+/** The start of a list. */
+export type FirstPage<Item> = Reading<Required<ListReply<Item>>>;
 
 /** A line of `/metrics`. */
 export interface Series {
@@ -188,25 +198,13 @@ export interface Series {
 }
 
 export interface Metrics {
-  /** The latest values; undefined while loading, and null if the user cannot read them. */
-  series: Series[] | null | undefined;
+  series: Series[];
   /** Write requests per second at each poll, summed over `instances`, oldest first. */
   writes: { instances: number; rate: number; failed: number }[];
 }
 
-/** The latest wait-for graph. */
-export interface Waits {
-  waits: Api["WaitReply"][] | null | undefined;
-  deadlocks: string[][];
-  blocking: Api["BlockingHolderReply"][];
-  deadlockedLocks: Set<string>;
-  truncated: boolean;
-  layouts?: Component[];
-  readAt: number;
-  /** The earliest time of the next poll. */
-  next: number;
-  ageOf: (wait: Api["WaitReply"]) => number;
-}
+/** The wait-for graph. */
+export type Waits = Timed<Api["WaitsReply"]> & { deadlockedLocks: Set<string> };
 
 export interface GraphNode {
   owner: string;

@@ -11,6 +11,7 @@ import { overview } from "./overview.js";
 import { ownersView } from "./owners.js";
 import { Page } from "./page.js";
 import { empty, heading } from "./parts.js";
+import { showPrincipal } from "./principal.js";
 import { queues } from "./queues.js";
 import { resource } from "./resource.js";
 import { semaphores } from "./semaphores.js";
@@ -47,15 +48,14 @@ let isAfterG = false;
 
 addEventListener("hashchange", open);
 addEventListener("keydown", press);
+addEventListener("signin", () => showPrincipal());
 byId("skip").onclick = () => main.focus();
-setInterval(() => document.hidden || page?.changed(), 1000);
 open();
 
 /**
  * @template {Named} Item
  * @template {object} State
- * @template Watched
- * @param {Kind<Item, State, Watched>} kind
+ * @param {Kind<Item, State>} kind
  * @param {string} shortcut
  * @returns {View}
  */
@@ -66,31 +66,29 @@ function viewOf(kind, shortcut) {
 
 /** @param {Event} [event] */
 function open(event) {
-  const [path, query] = location.hash.replace(/^#\/?/, "").split("?");
+  const [path] = location.hash.replace(/^#\/?/, "").split("?");
   const [viewPath, ...segments] = path.replace(/\/$/, "").split("/");
   const view = views.find((candidate) => candidate.path === viewPath) ?? home;
   page?.close();
-  for (const dialog of document.querySelectorAll("dialog")) {
-    if (dialog.matches(".change, .drawer")) dialog.close();
-  }
-
+  page = new Page(main);
+  showPrincipal(page.signal);
+  byId("outcome").togglePopover(false);
   try {
     const name = decodeURIComponent(segments.join("/"));
-    page = new Page(name || view.title, new URLSearchParams(query));
+    document.title = `${name || view.title} · LockService`;
     if (disabled.has(view.path)) {
       page.open(() => [heading(view.title), empty("This feature is disabled by the setting LockService:DisabledFeatures.")]);
     } else {
       page.open(view.open(page, name));
     }
   } catch (e) {
-    page?.close();
     const problem = e instanceof URIError ? `“${path}” is not percent-encoded correctly. Write % as %25.` : messageOf(e);
-    show(main, heading(view.title), h("p", { class: "problem", role: "alert" }, problem));
+    page.open(() => [heading(view.title), h("p", { class: "problem", role: "alert" }, problem)]);
   }
 
   menu(view.path);
   if (event) {
-    scrollTo(0, page?.top ?? 0);
+    scrollTo(0, page.top);
     main.focus({ preventScroll: true });
   }
 }

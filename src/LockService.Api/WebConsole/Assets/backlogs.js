@@ -2,13 +2,11 @@
 
 import { h } from "./dom.js";
 import { count, counted, roughly } from "./format.js";
-import { chip, empty, link, loading, panel } from "./parts.js";
+import { chip, empty, link, note, omissions, panel } from "./parts.js";
 
-/** @import { Api, FirstPage } from "../types.js" */
+/** @import { Api, FirstPage, ListReply } from "../types.js" */
 
 const maxShown = 4;
-
-const title = "Oldest backlogs";
 
 /**
  * Each measure has an alert that does not name its queue, so the worst queues by each measure are shown.
@@ -17,20 +15,24 @@ const title = "Oldest backlogs";
 const measures = ["oldestAgeMs", "stalledMs", "deadLettered"];
 
 /** @param {FirstPage<Api["QueueReply"]>} queues */
-export function backlogs({ items, isPartial }) {
-  if (items === undefined) return panel(title, loading());
-  if (items === null) return panel(title, empty("You are not permitted to read queues."));
+export const backlogs = (queues) => panel("Oldest backlogs", queues.show(describe));
+
+/** @param {Required<ListReply<Api["QueueReply"]>>} queues */
+function describe(queues) {
+  const { items } = queues;
   const rankings = measures.map((measure) =>
     items.filter((queue) => queue[measure]).sort((a, b) => Number(b[measure]) - Number(a[measure])),
   );
   const all = [...new Set(rankings.flat())];
   const shown = all.filter((queue) => rankings.some((ranking) => ranking.slice(0, maxShown).includes(queue)));
-  return panel(
-    title,
-    all.length === 0 ? empty("No queue has due messages or dead letters.") : h("ol", { class: "entries" }, shown.map(row)),
-    all.length > shown.length && h("p", { class: "about" }, h("a", { href: "#/queues" }, counted(all.length - shown.length, "more queue"))),
-    isPartial && h("p", { class: "about" }, `Only the first ${count(items.length)} queues are included.`),
-  );
+  const gaps = omissions(queues, "queue");
+  return [
+    all.length > 0
+      ? h("ol", { class: "entries" }, shown.map(row))
+      : empty(`No queue ${gaps ? "that was read " : ""}has due messages or dead letters.`),
+    all.length > shown.length && note(h("a", { href: "#/queues" }, counted(all.length - shown.length, "more queue"))),
+    gaps,
+  ];
 }
 
 /** @param {Api["QueueReply"]} queue */

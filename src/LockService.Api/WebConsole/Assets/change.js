@@ -1,13 +1,17 @@
-// The confirmation dialog of every action that changes something.
+// The dialog of every action that changes something. It reads the state when it opens, names what it will change, and reports the result.
 //
 // A dialog stays open for as long as the user thinks, and meanwhile a lock can change hands. So each request names the state that the
-// dialog showed, by an ETag, a fencing token or a version, and the service rejects it if that state is gone. The dialog then shows the
-// current state and disables its button, because a double click must not hit a holder that the user has not seen.
+// dialog showed, by an ETag, an id or a version, and the service rejects it if that state is gone. The dialog then shows the current state
+// and disables its button, because a double click must not hit a holder that the user has not seen.
 
 import { isProblem, messageOf, ProblemError, request, UnavailableError } from "./api.js";
-import { h, show, valuesOf } from "./dom.js";
+import { byId, h, show, valuesOf } from "./dom.js";
+import { field } from "./fields.js";
+import { count, counted } from "./format.js";
+import { button, chip, loading, log } from "./parts.js";
+import { linkedController } from "./signals.js";
 
-/** @import { Change, Child, Field, Run, Send, Subject, Tagged } from "../types.js" */
+/** @import { Action, Change, Child, Describe, Send, Subject } from "../types.js" */
 
 /** A request succeeded, but found nothing to change. */
 export class ConflictError extends Error {}
@@ -20,150 +24,211 @@ const isConflict = (error) =>
   (isProblem(error, 409) && ["in-use", "message-leased"].includes(error.problem.code ?? ""));
 
 /**
- * The token or version that makes a request conditional. Throws if the response had none, because the request would then hit any state.
- * @template T
- * @param {T | null | undefined} version
+ * The result of a change to several messages, such as `Purged 3 messages.`
+ * @param {string} verb
+ * @param {number} changed
+ * @param {number} named The number that the dialog named.
  */
-export function required(version) {
-  if (version != null) return version;
-  throw new Error(
-    "Not applied: the displayed state has no version. An instance may be older than this console, or a proxy removes the ETag header.",
-  );
+export function tally(verb, changed, named) {
+  if (changed === 0) throw new ConflictError();
+  return `${verb} ${counted(changed, "message")}${changed === named ? "" : `, not ${count(named)}, because the queue changed in the meantime`}.`;
 }
-
-/**
- * The header that limits a change to the given state.
- * @param {Tagged} state
- */
-export const ifMatch = (state) => ({ "If-Match": required(state.etag) });
 
 const newKey = () => [...crypto.getRandomValues(new Uint8Array(16))].map((byte) => byte.toString(16).padStart(2, "0")).join("");
 
 /**
- * Opens a dialog and calls `run(values, send)` when the user confirms. A field is `{ name, label, value, type, ... }`, with `rows` for a
- * text area or `options` for a select. The dialog stays open on an error. `send` is `request` with an Idempotency-Key, so confirming again
- * after a lost response applies the change only once. Resolves with true if the change was applied.
+ * The buttons of the actions that a state offers. Each dialog looks its action up again in the state that it has read.
  * @template State
- * @param {Change<State>} options
- * @param {Subject<State>} [subject] What the dialog shows after a conflict. Omitted if the change creates a resource.
- * @returns {Promise<boolean>}
+ * @param {Subject<State>} subject
+ * @param {State} shown
+ * @param {(state: State) => (Action<State> | false)[]} actionsOf
  */
-export function change({ title, text, details, fields = [], button, danger = false, run, anyway }, subject) {
-  return new Promise((resolve) => {
-    let key = newKey();
-    const result = h("div", { class: "result", role: "alert" });
-    const override = h("span", { class: "anyway" });
-    const confirm = h("button", { class: danger ? "danger" : "main" }, button);
-    const form = h(
-      "form",
-      { onsubmit: (event) => submit(event, confirm, run) },
-      h("h2", { id: "change-title" }, title),
-      text && h("p", null, text),
-      details,
-      fields.map(field),
-      result,
-      h("div", { class: "buttons" }, override, h("button", { type: "button", onclick: () => dialog.close() }, "Cancel"), confirm),
+export function actionButtons(subject, shown, actionsOf) {
+  const offered = (/** @type {State} */ state) => actionsOf(state).filter((action) => action !== false);
+  return offered(shown).map(({ label, danger }) =>
+    changeButton(label, subject, (state) => offered(state).find((action) => action.label === label), danger),
+  );
+}
+
+/**
+ * A button that opens a dialog.
+ * @template State
+ * @param {string} label
+ * @param {Subject<State>} subject
+ * @param {Describe<State>} describe
+ */
+export const changeButton = (label, subject, describe, danger = false) =>
+  button(label, () => document.querySelector("dialog.change") ?? open(label, subject, describe), {
+    key: label,
+    class: danger && "danger quiet",
+  });
+
+/**
+ * @template State
+ * @param {string} label
+ * @param {Subject<State>} subject
+ * @param {Describe<State>} describe
+ */
+async function open(label, subject, describe) {
+  const closed = linkedController(subject.page.signal);
+  /** @type {HTMLDialogElement} */
+  const dialog = h("dialog", { class: "change", "aria-labelledby": "change-title" });
+  /** @type {Change<State> | false | undefined} */
+  let change;
+  /**
+   * The state that the dialog last showed, on which its request is conditional. Null if there is nothing to confirm.
+   * @type {State | null}
+   */
+  let expected = null;
+  /** @type {Child} */
+  let result = loading();
+  let hasConflict = false;
+  let isSending = false;
+  // A retry must have the same key, or a change whose response was lost would be applied twice.
+  let key = newKey();
+
+  // A request that has been sent cannot be withdrawn, so the dialog stays until it can report the result.
+  dialog.oncancel = (event) => isSending && event.preventDefault();
+  dialog.onclose = () => (isSending ? dialog.showModal() : finish());
+  closed.signal.addEventListener("abort", () => isSending || finish());
+  document.body.append(dialog);
+  draw();
+  // The dialog usually opens complete, without a flicker.
+  const timer = setTimeout(() => dialog.isConnected && dialog.showModal(), 500);
+  await prepare();
+  clearTimeout(timer);
+  if (!dialog.isConnected) return;
+  dialog.showModal();
+  dialog.getElementsByClassName("field")[0]?.querySelector("label")?.control?.focus();
+
+  async function prepare() {
+    try {
+      const state = await subject.read(closed.signal);
+      change = state !== null && (await describe(state, closed.signal));
+      if (change) [expected, result] = [state, null];
+      else result = stateAfter("This action no longer applies.", state);
+    } catch (e) {
+      result = problem(messageOf(e));
+    }
+
+    draw();
+  }
+
+  function draw() {
+    const { title = label, text, names = [], details, fields = [], danger, anyway, button: confirm } = change || {};
+    dialog.classList.toggle("wide", Boolean(details || hasConflict || fields.some(({ rows }) => rows) || (result && change === false)));
+    // The second click of a double click must not overwrite a state that the first click has only just revealed.
+    const override = (/** @type {MouseEvent} */ event) => event.detail > 1 || submit(event);
+    show(
+      dialog,
+      h(
+        "form",
+        { novalidate: true, onsubmit: submit },
+        h("h2", { id: "change-title" }, title),
+        text && h("p", null, text),
+        names.length > 0 &&
+          log(
+            "Affected",
+            names.map((name) => h("li", null, name)),
+          ),
+        details,
+        fields.map(field),
+        h("div", { class: "result", role: "alert", key: "result" }, result),
+        h(
+          "div",
+          { class: "buttons", key: "buttons" },
+          hasConflict && anyway && expected && button(anyway, override, { class: "anyway danger quiet", key: "", disabled: isSending }),
+          button("Cancel", () => dialog.close(), { key: "cancel", disabled: isSending }),
+          confirm && h("button", { class: danger ? "danger" : "main", disabled: isSending || hasConflict }, confirm),
+        ),
+      ),
     );
-    /** @type {HTMLDialogElement} */
-    const dialog = h(
-      "dialog",
-      { "aria-labelledby": "change-title", class: `change ${details || fields.some(({ rows }) => rows) ? "wide" : ""}` },
-      form,
-    );
-    let done = false;
-    dialog.onclose = () => {
-      dialog.remove();
-      resolve(done);
-    };
-    document.body.append(dialog);
-    dialog.showModal();
+  }
 
-    /**
-     * @param {Event} event
-     * @param {HTMLButtonElement} pressed
-     * @param {Run} work
-     */
-    async function submit(event, pressed, work) {
-      event.preventDefault();
-      if (!form.reportValidity()) return;
-      pressed.disabled = true;
-      show(result);
-      try {
-        await work(valuesOf(form), send);
-        done = true;
-        dialog.close();
-      } catch (e) {
-        // After a 500 or 504 the change may have been applied, and only the same key prevents applying it twice.
-        const mayBeApplied = e instanceof UnavailableError || (e instanceof ProblemError && e.status >= 500);
-        if (!mayBeApplied) key = newKey();
-        if (subject && isConflict(e)) {
-          await showConflict(subject);
-        } else {
-          report(messageOf(e));
-          pressed.disabled = false;
-        }
-      }
-    }
-
-    /** @param {Subject<State>} subject */
-    async function showConflict({ noun, read, render }) {
-      const changed = `Not applied: the ${noun} has changed in the meantime.`;
-      show(override);
-      report(changed);
-      try {
-        const current = await read();
-        if (current === null) {
-          report(`Not applied: the ${noun} no longer exists.`);
-          return;
-        }
-
-        dialog.classList.add("wide");
-        if (anyway) offer(anyway.button, (values, send) => anyway.run(values, send, current));
-        report(`${changed} This is its current state:`, render(current));
-      } catch (e) {
-        report(`${changed} Its current state could not be read. ${messageOf(e)}`);
-      }
-    }
-
-    /**
-     * @param {string} label
-     * @param {Run} work
-     */
-    function offer(label, work) {
-      /** @type {HTMLButtonElement} */
-      const offered = h("button", { type: "button", class: "danger quiet", onclick: (event) => submit(event, offered, work) }, label);
-      show(override, offered);
-    }
-
-    /**
-     * @param {string} problem
-     * @param {Child} [state]
-     */
-    function report(problem, state) {
-      show(result, h("p", { class: "problem" }, problem), state);
+  /** @param {Event} event */
+  async function submit(event) {
+    event.preventDefault();
+    const values = valuesOf(dialog);
+    if (!values || !change || expected === null || isSending) return;
+    isSending = true;
+    if (!hasConflict) result = null;
+    draw();
+    try {
+      const reported = await change.run(values, send, expected);
+      finish();
+      announce(typeof reported === "string" ? reported : change.done, subject);
+    } catch (e) {
+      isSending = false;
+      await explain(e);
+      draw();
       // A long form scrolls, and the result is at its end.
       dialog.scrollTop = dialog.scrollHeight;
     }
+  }
 
-    /** @type {Send} */
-    function send(method, path, options = {}) {
-      return request(method, path, { ...options, headers: { ...options.headers, "Idempotency-Key": key } });
+  /** @param {unknown} error */
+  async function explain(error) {
+    const wasApplied = isProblem(error, 422);
+    if (!wasApplied && !isConflict(error)) {
+      const isUnknown = error instanceof UnavailableError || (error instanceof ProblemError && error.status >= 500);
+      result = problem(`${messageOf(error)}${isUnknown ? " The change may have been applied. It is safe to confirm again." : ""}`);
+      return;
     }
-  });
-}
 
-/** @param {Field} options */
-function field({ name, label, hint, rows, options, value = "", ...attributes }) {
-  const id = `field-${name}`;
-  return h("div", { class: "field" }, h("label", { for: id }, label), input(), hint && h("small", null, hint));
+    const why = wasApplied
+      ? "Your earlier attempt was applied, but not the edits that you have made since."
+      : `Not applied: the ${subject.noun} has changed in the meantime.`;
+    [hasConflict, expected, key, result] = [true, null, newKey(), problem(why)];
+    draw();
+    try {
+      expected = await subject.read(closed.signal);
+      result = stateAfter(why, expected);
+    } catch (e) {
+      result = problem(`${why} The current state could not be read. ${messageOf(e)}`);
+    }
+  }
 
-  function input() {
-    if (rows) return h("textarea", { id, name, rows, spellcheck: "false", ...attributes }, value);
-    if (!options) return h("input", { id, name, value, autocomplete: "off", ...attributes });
-    const choices = Object.entries(options).map(([option, text]) => h("option", { value: option, selected: option === value }, text));
-    return h("select", { id, name }, choices);
+  /**
+   * @param {string} why
+   * @param {State | null} state
+   */
+  function stateAfter(why, state) {
+    const shown = state !== null && subject.render(state);
+    return [
+      problem(`${why} ${state === null ? `The ${subject.noun} no longer exists.` : shown ? "This is the current state:" : ""}`),
+      shown,
+    ];
+  }
+
+  function finish() {
+    if (!dialog.isConnected) return;
+    dialog.onclose = null;
+    dialog.close();
+    dialog.remove();
+    closed.abort();
+    subject.changed();
+  }
+
+  /** @type {Send} */
+  function send(method, path, options = {}) {
+    return request(method, path, { ...options, headers: { ...options.headers, "Idempotency-Key": key } });
   }
 }
 
-/** The field for the reason, which is recorded in the audit log. */
-export const reason = { name: "reason", label: "Reason", hint: "Recorded in the audit log.", required: true, maxlength: 200 };
+/** @param {string} text */
+const problem = (text) => h("p", { class: "problem" }, text);
+
+/**
+ * Shows the result until the user's next click, and adds what remains, such as holders that the dialog could not name.
+ * @template State
+ * @param {string | undefined} text
+ * @param {Subject<State>} subject
+ */
+async function announce(text, subject) {
+  const line = h("span", null, text);
+  byId("outcome").replaceChildren(line);
+  byId("outcome").togglePopover(true);
+  const state = await subject.read(subject.page.signal).catch(() => null);
+  const labels = state === null ? [] : subject.status(state);
+  if (labels.length > 0) line.append(" Afterwards: ", ...labels.map((label) => chip(...label)));
+}

@@ -1,14 +1,13 @@
 // Finds the clients that hold or wait for a resource, by reading the list of each kind.
 
-import { isProblem, pathOf, read, readPage } from "./api.js";
+import { isProblem, pages, pathOf, read } from "./api.js";
 import { counted, duration, since } from "./format.js";
+import { holderCountOf } from "./timeline.js";
 
-/** @import { Api, ListReply, Scan } from "../types.js" */
+/** @import { Api, ListReply } from "../types.js" */
 
-const pageSize = 1000;
-
-/** The list of all owners reads only this many pages of each kind, to limit the load on a large store. A search reads them all. */
-const maxPagesWithoutSearch = 5;
+/** The list of all owners reads only this many resources of each kind, to limit the load on a large store. A search reads them all. */
+const maxWithoutSearch = 5000;
 
 /** @typedef {{ kind: string, name: string, owner: string, role: string }} Entry */
 /** @typedef {[owner: string, role: string]} Client */
@@ -22,31 +21,25 @@ const maxPagesWithoutSearch = 5;
  * @property {Api["QueueReply"]} queues
  */
 
-/** The service lists at most this many holders of a resource. */
-const maxHolders = 100;
+/** The service lists at most this many holders, waiters or candidates of a resource. */
+const maxListed = 100;
 
-/** @implements {Scan} */
+const unlisted = `Of a resource with more than ${maxListed} holders or waiters, some may be missing.`;
+
 export class ClientScan {
   /** @type {Entry[]} */
   entries = [];
 
   /**
-   * The kinds that the user is not permitted to read.
-   * @type {string[]}
+   * What the scan has left out, in sentences.
+   * @type {Set<string>}
    */
-  forbidden = [];
+  gaps = new Set();
 
-  /** Whether resources were left out, which only a scan without a search does. */
-  lacksResources = false;
+  isDenied = false;
 
-  /** Whether a resource has more clients than the service lists. */
-  lacksClients = false;
-
+  /** The number of resources read. */
   seen = 0;
-  startedAt = Date.now();
-
-  /** @type {number | null} */
-  endedAt = null;
 
   /**
    * The wait-for graph by lock. It is read once, when the first lock with waiters is found.
@@ -57,20 +50,20 @@ export class ClientScan {
   /** @type {{ [Path in keyof Items]: (item: Items[Path]) => Client[] | Promise<Client[]> }} */
   #clientsOf = {
     locks: async (lock) => {
-      if (lock.holders.length >= maxHolders) this.lacksClients = true;
+      if (holderCountOf(lock) > lock.holders.length) this.gaps.add(unlisted);
       return [
         ...lock.holders.map((holder) => client(holder.owner, `held for ${duration(since(holder.acquiredAt))}`)),
         ...(await this.#waitersOf(lock)),
       ];
     },
-    semaphores: ({ holders, waiters, queueLength }) => {
-      if (holders.length >= maxHolders || waiters.length < queueLength) this.lacksClients = true;
+    semaphores: ({ holders, holderCount = 0, waiters, queueLength }) => {
+      if (holders.length < holderCount || waiters.length < queueLength) this.gaps.add(unlisted);
       return [...holders.map((holder) => client(holder.owner, `holds ${counted(holder.permits, "permit")}`)), ...waiters.map(waiting)];
     },
-    elections: ({ leader, candidates }) => [
-      ...(leader ? [client(leader.candidate, "leader")] : []),
-      ...candidates.map((candidate) => client(candidate, "candidate")),
-    ],
+    elections: ({ leader, candidates }) => {
+      if (candidates.length >= maxListed) this.gaps.add(unlisted);
+      return [...(leader ? [client(leader.candidate, "leader")] : []), ...candidates.map((candidate) => client(candidate, "candidate"))];
+    },
     groups: ({ members }) => members.map((member) => client(member.member, "member")),
     queues: (queue) => this.#consumersOf(queue),
   };
@@ -84,58 +77,60 @@ export class ClientScan {
     this.signal = signal;
   }
 
-  /** @param {() => void} onProgress */
-  async run(onProgress) {
+  /** @param {(scan: ClientScan) => void} progress */
+  async run(progress) {
     for (const kind of /** @type {(keyof Items)[]} */ (Object.keys(this.#clientsOf))) {
       try {
-        await this.#scan(kind, onProgress);
+        await this.#scan(kind, progress);
       } catch (e) {
+        if (isProblem(e, 404) && e.problem.code === "feature-disabled") continue;
         if (!isProblem(e, 403)) throw e;
-        this.forbidden.push(kind);
+        this.isDenied = true;
+        this.gaps.add(`You are not permitted to read ${kind}.`);
       }
     }
 
-    this.endedAt = Date.now();
+    return this;
   }
 
   /**
    * @template {keyof Items} Path
    * @param {Path} kind
-   * @param {() => void} onProgress
+   * @param {(scan: ClientScan) => void} progress
    */
-  async #scan(kind, onProgress) {
-    let after = "";
-    for (let pages = 0; this.search || pages < maxPagesWithoutSearch; pages++) {
-      const list = /** @type {ListReply<Items[Path]> | null} */ (await readPage(kind, { after, limit: pageSize }, this.signal));
-      for (const item of list?.items ?? []) {
+  async #scan(kind, progress) {
+    const end = this.search ? Infinity : this.seen + maxWithoutSearch;
+    for await (const page of pages(kind, { limit: 1000 }, this.signal)) {
+      for (const item of /** @type {ListReply<Items[Path]>} */ (page).items) {
         this.seen++;
         for (const [owner, role] of await this.#clientsOf[kind](item)) {
           if (!this.search || this.search(owner)) this.entries.push({ kind, name: item.name, owner, role });
         }
       }
 
-      onProgress();
-      if (!list?.next) return;
-      after = list.next;
+      if (page.unreadable?.length) this.gaps.add(`Some ${kind} are unreadable. Their list names them.`);
+      if (this.entries.length > 0) progress(this);
+      if (page.next !== null && this.seen >= end) {
+        this.gaps.add(`Not all ${kind} are included. A search reads them all.`);
+        return;
+      }
     }
-
-    this.lacksResources = true;
   }
 
   /**
-   * The list of locks has no waiters. The wait-for graph has most of them in one response, each once for every blocker. It omits a waiter
-   * that nobody else blocks, as during a lock delay, so such a lock is read too.
+   * The list of locks has no waiters. The wait-for graph has most of them in one response, each once for every blocker. It can be
+   * truncated, so a lock that seems to have further waiters is read too.
    * @param {Api["ListedLockReply"]} lock
    */
   async #waitersOf({ name, queueLength }) {
     if (queueLength === 0) return [];
-    this.#waits ??= Map.groupBy((await read("waits", null, this.signal))?.items ?? [], (wait) => wait.lock);
+    this.#waits ??= Map.groupBy((await read("waits", null, this.signal)).items, (wait) => wait.lock);
     const waiters = new Map(this.#waits.get(name)?.map(({ waiter, waitingMs }) => [waiter, waitingMs]));
     if (waiters.size < queueLength) {
       this.seen++;
       const lock = /** @type {Api["LockReply"]} */ (await read(pathOf("locks", name), null, this.signal));
       lock.waiters.forEach(({ owner, waitingMs }) => waiters.set(owner, waitingMs));
-      if (lock.waiters.length < lock.queueLength) this.lacksClients = true;
+      if (lock.waiters.length < lock.queueLength) this.gaps.add(unlisted);
     }
 
     return [...waiters].map(([owner, waitingMs]) => waiting({ owner, waitingMs }));
@@ -143,20 +138,19 @@ export class ClientScan {
 
   /** @param {Api["QueueReply"]} queue */
   async #consumersOf({ name, leased }) {
-    const path = `${pathOf("queues", name)}/messages`;
+    if (leased === 0) return [];
     /** @type {Map<string, number>} */
     const held = new Map();
-    let after = leased > 0 ? "" : null;
-    while (after !== null) {
-      const query = { state: "leased", after, limit: 100 };
-      const list = /** @type {Api["QueueMessagesReply"] | null} */ (await read(path, query, this.signal));
-      for (const { deliveries } of list?.items ?? []) {
-        this.seen++;
-        const owner = deliveries.at(-1)?.owner;
-        if (owner) held.set(owner, (held.get(owner) ?? 0) + 1);
+    try {
+      for await (const page of pages(`${pathOf("queues", name)}/messages`, { state: "leased", limit: 100 }, this.signal)) {
+        for (const { owner } of /** @type {Api["QueueMessageReply"][]} */ (page.items)) {
+          this.seen++;
+          if (owner) held.set(owner, (held.get(owner) ?? 0) + 1);
+        }
       }
-
-      after = list?.next ?? null;
+    } catch (e) {
+      // The queue can have been deleted since it was listed.
+      if (!isProblem(e, 404)) throw e;
     }
 
     return [...held].map(([owner, messages]) => client(owner, `holds ${counted(messages, "message")}`));

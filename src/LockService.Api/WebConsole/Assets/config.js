@@ -1,15 +1,19 @@
 // Configuration keys: values, version history, and edits with optimistic concurrency.
 
-import { request, pathOf, readResponse } from "./api.js";
-import { change, ifMatch, reason } from "./change.js";
+import { ifMatch, isProblem, pathOf, readResponse } from "./api.js";
+import { changeButton } from "./change.js";
 import { compare, differences } from "./diff.js";
 import { h } from "./dom.js";
+import { reason } from "./fields.js";
 import { bytes, duration, moment, since } from "./format.js";
-import { chip, empty, facts, log, panel } from "./parts.js";
+import { button, chip, empty, facts, log, note, panel } from "./parts.js";
+import { Reading } from "./reading.js";
 import { forEditing, forStoring, obstacleToEditing, textOf } from "./text.js";
 
-/** @import { Action, Api, Child, ConfigState, DiffLine, Kind, Loaded, Send, Subject, Tagged } from "../types.js" */
-/** @import { Page } from "./page.js" */
+/** @import { Action, Api, Change, Child, ConfigState, DiffLine, Kind, Loaded, Subject, Tagged } from "../types.js" */
+
+/** The service keeps this many versions of a key. */
+const maxVersions = 20;
 
 const comment = { name: "comment", label: "Reason", hint: "Recorded in the history.", required: true, maxlength: 200 };
 
@@ -53,7 +57,8 @@ export const config = {
     ),
 
   more: versions,
-  create: { text: "New key…", run: create },
+  create: (page) =>
+    changeButton("New key…", { noun: "key", page, read: async () => ({}), render: () => null, status: () => [], changed() {} }, createKey),
 
   actions: (entry, name) => [
     obstacleToEditing(entry) === null && edit(entry),
@@ -65,6 +70,7 @@ export const config = {
       button: "Delete key",
       danger: true,
       run: (query, send) => send("DELETE", pathOf("config", name), { query, headers: ifMatch(entry) }),
+      done: "Deleted the key.",
     },
   ],
 };
@@ -73,15 +79,14 @@ export const config = {
  * Reads the value and then the history. A version that was written between the two reads is left out, so that the state matches its ETag.
  * @param {string} name
  * @param {AbortSignal} signal
- * @returns {Promise<{ body: ConfigState, headers: Headers } | null>}
+ * @returns {Promise<{ body: ConfigState, headers: Headers }>}
  */
 async function load(name, signal) {
   const value = await readResponse(pathOf("config", name), { signal, raw: true });
-  const history = value && (await readResponse(`${pathOf("config", name)}/history`, { signal }));
-  if (!history) return null;
+  const history = await readResponse(`${pathOf("config", name)}/history`, { signal });
   const version = Number(value.headers.get("X-Config-Version"));
   const versions = /** @type {Api["ConfigHistoryReply"]} */ (history.body).items.filter((item) => item.version <= version);
-  if (versions[0]?.version !== version) throw new Error("The key changed while it was being read. The page will read it again.");
+  if (versions[0]?.version !== version) throw new Error("The key changed while it was being read.");
   return { body: { ...versions[0], text: textOf(value.bytes), versions }, headers: value.headers };
 }
 
@@ -91,23 +96,23 @@ function valueView(entry) {
   if (entry.text === null) return empty(`The value is not displayed and cannot be edited here, because ${obstacle}.`);
   return [
     entry.text ? h("pre", { tabindex: "0" }, entry.text) : empty("The value is empty."),
-    obstacle && h("p", { class: "about" }, `The value cannot be edited here, because ${obstacle}.`),
+    obstacle && note(`The value cannot be edited here, because ${obstacle}.`),
   ];
 }
 
 /**
  * The version history, with a diff and a rollback for each version.
  * @param {string} name
- * @param {Page} page
  * @param {Subject<Loaded<ConfigState>>} subject
  * @returns {(entry: Tagged<ConfigState>) => Child}
  */
-function versions(name, page, subject) {
-  /** @type {{ version: number, lines: DiffLine[] | null } | null} */
+function versions(name, subject) {
+  /** @type {{ version: number, lines: Reading<DiffLine[] | null> } | null} */
   let opened = null;
   return (entry) =>
     panel(
       "History",
+      entry.versions.length >= maxVersions && note(`Only the latest ${maxVersions} versions are kept.`),
       log(
         "Versions",
         entry.versions.map((version, i) =>
@@ -122,19 +127,13 @@ function versions(name, page, subject) {
               "span",
               { class: "actions" },
               entry.versions[i + 1] &&
-                h(
-                  "button",
-                  {
-                    type: "button",
-                    "aria-expanded": String(opened?.version === version.version),
-                    onclick: () => page.run(() => toggle(version, entry.versions[i + 1]), "diff"),
-                  },
-                  "Changes",
-                ),
-              i > 0 &&
-                h("button", { type: "button", onclick: () => page.run(() => restore(entry, version, subject), "restore") }, "Restore…"),
+                button("Changes", () => toggle(version, entry.versions[i + 1]), {
+                  "aria-expanded": String(opened?.version === version.version),
+                }),
+              i > 0 && changeButton("Restore…", subject, (current, signal) => restore(current, version.version, signal)),
             ),
-            opened?.version === version.version && differences(opened.lines),
+            opened?.version === version.version && opened.lines.value !== undefined && differences(opened.lines.value),
+            opened?.version === version.version && !opened.lines.isComplete && opened.lines.caveat(),
           ),
         ),
       ),
@@ -144,66 +143,59 @@ function versions(name, page, subject) {
    * @param {Api["ConfigReply"]} after
    * @param {Api["ConfigReply"]} before
    */
-  async function toggle({ version }, before) {
-    opened =
-      opened?.version === version ? null : { version, lines: compare(await bodyOf(name, before.version), await bodyOf(name, version)) };
+  function toggle({ version }, before) {
+    const load = async (/** @type {AbortSignal} */ signal) =>
+      compare(await bodyOf(name, before.version, signal), await bodyOf(name, version, signal));
+    opened?.lines.stop();
+    opened = opened?.version === version ? null : { version, lines: new Reading(subject.page, load, () => Infinity) };
+    subject.page.changed();
   }
 }
 
+/** @type {(name: string, version: number, signal: AbortSignal) => Promise<string | null>} */
+const bodyOf = async (name, version, signal) =>
+  textOf((await readResponse(pathOf("config", name), { query: { version }, signal, raw: true })).bytes);
+
 /**
- * @param {string} name
+ * @param {ConfigState} entry
  * @param {number} version
+ * @param {AbortSignal} signal
+ * @returns {Promise<Change<Tagged>>}
  */
-const bodyOf = async (name, version) =>
-  textOf((await request("GET", pathOf("config", name), { query: { version, consistency: "stale" }, raw: true })).bytes);
+const restore = async ({ key, ...entry }, version, signal) => ({
+  title: `Restore version ${version} of “${key}”?`,
+  text: `The value of that version is saved as a new version. It differs from version ${entry.version} as follows:`,
+  details: differences(compare(entry.text, await bodyOf(key, version, signal))),
+  fields: [reason],
+  button: `Restore version ${version}`,
+  run: (query, send, expected) =>
+    send("POST", `${pathOf("config", key)}/rollback`, { query, body: { version }, headers: ifMatch(expected) }),
+  anyway: "Restore anyway",
+  done: `Restored version ${version}.`,
+});
 
-/**
- * Shows the diff before it rolls back.
- * @param {Tagged<ConfigState>} entry
- * @param {Api["ConfigReply"]} target
- * @param {Subject<Loaded<ConfigState>>} subject
- */
-async function restore(entry, { key, version }, subject) {
-  /** @type {(query: Record<string, string>, send: Send, expected: Tagged) => Promise<unknown>} */
-  const rollBack = (query, send, expected) =>
-    send("POST", `${pathOf("config", key)}/rollback`, { query, body: { version }, headers: ifMatch(expected) });
-  await change(
-    {
-      title: `Restore version ${version} of “${key}”?`,
-      text: `The value of that version is saved as a new version. It differs from version ${entry.version} as follows:`,
-      details: differences(compare(entry.text, await bodyOf(key, version))),
-      fields: [reason],
-      button: `Restore version ${version}`,
-      run: (query, send) => rollBack(query, send, entry),
-      anyway: { button: "Restore anyway", run: rollBack },
-    },
-    subject,
-  );
-}
-
-function create() {
-  return change({
-    title: "New key",
-    fields: [{ name: "name", label: "Name", required: true }, { name: "text", label: "Value", rows: 12 }, comment],
-    button: "Create",
-    run: async ({ name, text, comment }, send) => {
-      await send("PUT", pathOf("config", name), {
-        query: { comment },
-        body: text,
-        headers: { "Content-Type": typeOf(text), "If-None-Match": "*" },
-      });
-      location.hash = `#/${pathOf("config", name)}`;
-    },
-  });
-}
+/** @returns {Change<unknown>} */
+const createKey = () => ({
+  title: "New key",
+  fields: [{ name: "name", label: "Name", required: true }, { name: "text", label: "Value", rows: 12 }, comment],
+  button: "Create",
+  run: async ({ name, text, comment }, send) => {
+    const headers = { "Content-Type": isJson(text) ? "application/json" : "text/plain; charset=utf-8", "If-None-Match": "*" };
+    await send("PUT", pathOf("config", name), { query: { comment }, body: text, headers }).catch((e) => {
+      throw isProblem(e, 412) ? new Error(`The key “${name}” already exists. Choose another name, or open that key and edit it.`) : e;
+    });
+    location.hash = `#/${pathOf("config", name)}`;
+  },
+  done: "Created the key.",
+});
 
 /** @param {string} text */
-function typeOf(text) {
+function isJson(text) {
   try {
     JSON.parse(text);
-    return "application/json";
+    return true;
   } catch {
-    return "text/plain; charset=utf-8";
+    return false;
   }
 }
 
@@ -219,21 +211,15 @@ function edit(shown) {
     title: `Edit “${key}”`,
     fields: [{ name: "text", label: `Value (${contentType})`, rows: 16, value: forEditing(original) }, comment],
     button: "Save",
-    run: (values, send) => save(values, send, shown),
-    anyway: { button: "Save anyway", run: save },
+    run: async ({ text, comment }, send, expected) => {
+      if (/[/+]json\s*(;|$)/i.test(contentType)) JSON.parse(text);
+      await send("PUT", pathOf("config", key), {
+        query: { comment, keepLease: true },
+        body: forStoring(text, original),
+        headers: { "Content-Type": contentType, ...ifMatch(expected) },
+      });
+    },
+    anyway: "Save anyway",
+    done: "Saved the value.",
   };
-
-  /**
-   * @param {Record<string, string>} values
-   * @param {Send} send
-   * @param {Tagged} expected
-   */
-  function save({ text, comment }, send, expected) {
-    if (/[/+]json\s*(;|$)/i.test(contentType)) JSON.parse(text);
-    return send("PUT", pathOf("config", key), {
-      query: { comment, keepLease: true },
-      body: forStoring(text, original),
-      headers: { "Content-Type": contentType, ...ifMatch(expected) },
-    });
-  }
 }

@@ -1,6 +1,7 @@
 // Tracks whether the service is reachable. During an outage, reads and streams wait here while a single probe polls /readyz with backoff.
 
 import { byId, h, show } from "./dom.js";
+import { button } from "./parts.js";
 import { timeoutSignal } from "./signals.js";
 
 /** @import { Child } from "../types.js" */
@@ -60,7 +61,7 @@ function countDown(why, pause) {
     function tick() {
       const left = end - performance.now();
       if (left <= 0) go();
-      else showNotice(why, `Retrying in ${Math.ceil(left / 1000)} s.`, h("button", { type: "button", onclick: go }, "Retry now"));
+      else showNotice(why, `Retrying in ${Math.ceil(left / 1000)} s.`, button("Retry now", go));
     }
 
     function go() {

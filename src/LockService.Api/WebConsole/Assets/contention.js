@@ -3,8 +3,10 @@
 import { pathOf, read } from "./api.js";
 import { h } from "./dom.js";
 import { counted, duration, roughly, since } from "./format.js";
-import { chip, empty, link, loading, panel, truncated } from "./parts.js";
-import { watchWaits } from "./waits.js";
+import { chip, empty, link, omissions, panel, truncated } from "./parts.js";
+import { Reading, searchPause } from "./reading.js";
+import { holderCountOf } from "./timeline.js";
+import { readWaits } from "./waits.js";
 
 /** @import { Api, Child, FirstPage } from "../types.js" */
 /** @import { Page } from "./page.js" */
@@ -18,31 +20,40 @@ const maxShown = 4;
  * @param {FirstPage<Api["SemaphoreReply"]>} semaphores
  */
 export function contention(page, semaphores) {
-  /** @type {Api["LockReply"][] | undefined} */
-  let locks;
-
-  // The wait-for graph does not say for how long a lock has been held, so the locks with the longest waits are read too.
-  const seen = watchWaits(page, async (waits) => {
-    const names = new Set(waits.toSorted((a, b) => b.waitingMs - a.waitingMs).map((wait) => wait.lock));
-    const states = await Promise.all([...names].slice(0, maxShown).map((name) => read(pathOf("locks", name), null, page.signal)));
-    locks = /** @type {Api["LockReply"][]} */ (states.filter(Boolean));
-  });
+  const waits = new Reading(page, load, searchPause);
 
   return () => {
-    if (!locks) return panel("Longest waits", loading());
+    const { locks = [], blocking = [], deadlocks = [] } = waits.value ?? {};
+    const gaps = semaphores.value && omissions(semaphores.value, "semaphore");
+    const covered = [waits.value && "a lock", semaphores.value && !gaps && "a semaphore"].filter(Boolean);
 
     // Clients that give up leave no waiter behind, so a resource can be in either list, or in both.
-    const found = [...waitedFor("locks", locks), ...waitedFor("semaphores", semaphores.items ?? []), ...seen.blocking.map(blockedBy)];
+    const found = [...waitedFor("locks", locks), ...waitedFor("semaphores", semaphores.value?.items ?? []), ...blocking.map(blockedBy)];
     const entries = [...Map.groupBy(found, keyOf).values()]
       .map((same) => ({ ...same[0], blockedMs: Math.max(...same.map((entry) => entry.blockedMs)) }))
       .sort((a, b) => b.blockedMs - a.blockedMs)
       .slice(0, maxShown);
     return panel(
       "Longest waits",
-      seen.deadlocks.length > 0 && describeDeadlocks(seen.deadlocks),
-      entries.length === 0 ? empty("No client is waiting for a lock or a semaphore.") : h("ol", { class: "entries" }, entries.map(row)),
+      waits.caveat(),
+      waits.isComplete || waits.error ? semaphores.caveat() : null,
+      deadlocks.length > 0 && describeDeadlocks(deadlocks),
+      entries.length > 0 && h("ol", { class: "entries" }, entries.map(row)),
+      entries.length === 0 && covered.length > 0 && empty(`No client is waiting for ${covered.join(" or ")}.`),
+      gaps,
     );
   };
+}
+
+/**
+ * The wait-for graph does not say for how long a lock has been held, so the locks with the longest waits are read too.
+ * @param {AbortSignal} signal
+ */
+async function load(signal) {
+  const seen = await readWaits(signal);
+  const names = new Set(seen.items.toSorted((a, b) => b.waitingMs - a.waitingMs).map((wait) => wait.lock));
+  const locks = await Promise.all([...names].slice(0, maxShown).map((name) => read(pathOf("locks", name), null, signal)));
+  return { ...seen, locks: /** @type {Api["LockReply"][]} */ (locks) };
 }
 
 /** @param {string[][]} deadlocks */
@@ -65,16 +76,20 @@ const describeDeadlocks = (deadlocks) =>
 const waitedFor = (kind, states) =>
   states
     .filter(({ waiters }) => waiters.length > 0)
-    .map(({ name, waiters, queueLength, holders: [holder, ...others] }) => ({
-      kind,
-      name,
-      blockedMs: Math.max(...waiters.map((waiter) => waiter.waitingMs)),
-      detail: [
-        holder ? ["Held by ", truncated(holder.owner), ` for ${duration(since(holder.acquiredAt))}`] : "No holder",
-        others.length > 0 && `, and by ${counted(others.length, "other")}`,
-        `; ${counted(queueLength, "waiter")}`,
-      ],
-    }));
+    .map((state) => {
+      const [holder] = state.holders;
+      return {
+        kind,
+        name: state.name,
+        blockedMs: Math.max(...state.waiters.map((waiter) => waiter.waitingMs)),
+        detail: [
+          holder && ["Held by ", truncated(holder.owner), ` for ${duration(since(holder.acquiredAt))}`],
+          !holder && (state.delays ? "In its lock delay" : "No holder"),
+          state.holders.length > 1 && `, and by ${counted(holderCountOf(state) - 1, "other")}`,
+          `; ${counted(state.queueLength, "waiter")}`,
+        ],
+      };
+    });
 
 /**
  * @param {Api["BlockingHolderReply"]} holder

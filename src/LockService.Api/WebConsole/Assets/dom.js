@@ -41,10 +41,18 @@ export function byId(id) {
 }
 
 /**
- * The values of a form's enabled fields, by name.
- * @param {HTMLFormElement} form
+ * The values of the form in an element, by name. If one is invalid, the browser says so and the result is null. Spaces around a line of
+ * text are removed first, so the form needs the attribute `novalidate`.
+ * @param {Element} parent
  */
-export const valuesOf = (form) => Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, String(value)]));
+export function valuesOf(parent) {
+  const form = parent.querySelector("form");
+  for (const input of parent.querySelectorAll("input")) {
+    if (["text", "password"].includes(input.type)) input.value = input.value.trim();
+  }
+
+  return form?.reportValidity() ? Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, String(value)])) : null;
+}
 
 /**
  * Patches the children of an element to match the given nodes.

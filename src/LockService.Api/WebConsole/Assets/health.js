@@ -1,8 +1,9 @@
 // The overview's check of the instance and of each ZooKeeper server.
 
-import { isProblem, request, UnavailableError } from "./api.js";
+import { request, UnavailableError } from "./api.js";
 import { h } from "./dom.js";
-import { chip, empty, loading, panel, truncated } from "./parts.js";
+import { chip, panel, truncated } from "./parts.js";
+import { Reading } from "./reading.js";
 
 /** @import { Api, Check, Tone } from "../types.js" */
 /** @import { Page } from "./page.js" */
@@ -18,31 +19,17 @@ const faults = { unreachable: "is unreachable", "no-quorum": "is running, but is
  * @returns {Check}
  */
 export function health(page) {
-  /** @type {Api["StatusReply"] | "unreachable" | "forbidden" | undefined} */
-  let status;
-  page.poll(5000, async () => {
-    if (status === "forbidden") return;
-    try {
-      // Not `read`, which pauses until the instance is ready again. The status matters most while it is not.
-      status = /** @type {Api["StatusReply"]} */ ((await request("GET", "status", { signal: page.signal })).body);
-    } catch (e) {
-      if (e instanceof UnavailableError) status = "unreachable";
-      else if (isProblem(e, 403)) status = "forbidden";
-      else throw e;
-    }
-  });
-
+  // Not `read`, which pauses until the instance is ready again. The status matters most while it is not.
+  const status = new Reading(
+    page,
+    async (signal) => /** @type {Api["StatusReply"]} */ ((await request("GET", "status", { signal })).body),
+    5000,
+  );
   return {
     subject: "health",
-    problems() {
-      if (status === "unreachable") return ["The service is unreachable."];
-      return status === "forbidden" ? null : status && problemsOf(status);
-    },
-    render() {
-      if (status === "unreachable") return panel("Health", h("p", { class: "figure bad" }, "Unreachable"));
-      if (status === "forbidden") return panel("Health", empty("You need the permission “read service/*” to see the status."));
-      return panel("Health", status ? describe(status) : loading());
-    },
+    problems: () =>
+      status.error instanceof UnavailableError ? ["The service is unreachable."] : status.current && problemsOf(status.current),
+    render: () => panel("Health", status.caveat(), status.current && describe(status.current)),
   };
 }
 

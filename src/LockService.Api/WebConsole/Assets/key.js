@@ -1,6 +1,7 @@
 // Prompts for an API key. Concurrent requests share one dialog.
 
-import { h } from "./dom.js";
+import { h, valuesOf } from "./dom.js";
+import { field } from "./fields.js";
 
 /** @type {Promise<string> | null} */
 let asked = null;
@@ -22,22 +23,20 @@ export function askForKey(isWrong) {
  */
 function open(isWrong) {
   return new Promise((resolve) => {
-    const input = h("input", { id: "key", type: "password", autocomplete: "off", required: true, pattern: "[!-~]+", spellcheck: "false" });
     const dialog = h(
       "dialog",
       { "aria-labelledby": "key-title" },
       h(
         "form",
-        { onsubmit: finish },
+        { novalidate: true, onsubmit: finish },
         h("h2", { id: "key-title" }, "Sign in"),
         h(
           "p",
           null,
           isWrong ? "The key is invalid or has expired. " : "This service requires authentication. ",
-          "Enter an API key or a JSON Web Token. It is stored only in this tab, until you close it.",
+          "Enter an API key or a JSON Web Token. It is stored only in this tab, until you sign out or close the tab.",
         ),
-        h("label", { for: "key" }, "API key or token"),
-        input,
+        field({ name: "key", id: "key", label: "API key or token", type: "password", required: true, pattern: "[!-~]+" }),
         h("div", { class: "buttons" }, h("button", { class: "main" }, "Sign in")),
       ),
     );
@@ -49,8 +48,10 @@ function open(isWrong) {
     /** @param {Event} event */
     function finish(event) {
       event.preventDefault();
+      const values = valuesOf(dialog);
+      if (!values) return;
       dialog.remove();
-      resolve(input.value.trim());
+      resolve(values.key);
     }
   });
 }

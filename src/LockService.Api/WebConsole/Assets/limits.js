@@ -5,6 +5,7 @@ import { bytes, count } from "./format.js";
 import { chip, meter, panel } from "./parts.js";
 
 /** @import { Check, Metrics, Series } from "../types.js" */
+/** @import { Reading } from "./reading.js" */
 
 /** The threshold of the alerts on limits. */
 const nearlyReached = 0.8;
@@ -25,19 +26,19 @@ const gauges = [
 ];
 
 /**
- * @param {Metrics} metrics
+ * @param {Reading<Metrics | null>} metrics
  * @returns {Check}
  */
 export function limits(metrics) {
   return {
     subject: "limits",
     problems: () =>
-      metrics.series &&
-      usageOf(metrics.series)
+      metrics.current &&
+      usageOf(metrics.current.series)
         .filter(({ share }) => share > nearlyReached)
         .map(({ title, share }) => `${title}: ${percent(share)} of the limit.`),
     render() {
-      const shown = usageOf(metrics.series ?? []).filter(({ share }) => share >= shownFrom);
+      const shown = usageOf(metrics.current?.series ?? []).filter(({ share }) => share >= shownFrom);
       if (shown.length === 0) return null;
       return panel(
         "Limits",

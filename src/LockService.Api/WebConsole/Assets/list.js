@@ -1,221 +1,158 @@
 // The list view of one kind of resource. It is virtualized: only rows near the viewport are rendered and refreshed.
 
 import { h } from "./dom.js";
-import { count, counted } from "./format.js";
-import { heading, link, loading, previewChip, tabs } from "./parts.js";
-import { nameOf, Rows } from "./rows.js";
-import { isDue, scanAge } from "./scans.js";
+import { count, counted, moment } from "./format.js";
+import { addressOf, chip, empty, heading, link, note, previewChip, searchField, tabs, truncated } from "./parts.js";
+import { maxAge, Reading, scanPause } from "./reading.js";
+import { readRange, readSorted } from "./rows.js";
 import { axis, Scale } from "./times.js";
 
-/** @import { Kind, Named } from "../types.js" */
+/** @import { Kind, Named, Row, Rows } from "../types.js" */
 /** @import { Page } from "./page.js" */
 
 /** Rows rendered beyond each edge of the viewport, for smooth scrolling and keyboard navigation. */
 const overscan = 15;
 
-const refreshPause = 5000;
-
-/**
- * @template {Named} Item
- * @typedef {{ filter: object, rows: Rows<Item> | null, top: number }} SavedList
- */
-
 /**
  * The last state of each kind's list, restored when the user navigates back.
- * @type {Map<string, unknown>}
+ * @type {Map<string, { address: string, reading: unknown, top: number }>}
  */
 const lists = new Map();
 
 /**
  * @template {Named} Item
  * @template {object} State
- * @template Watched
- * @param {Kind<Item, State, Watched>} kind
+ * @param {Kind<Item, State>} kind
  * @param {Page} page
  */
 export function list(kind, page) {
   const filter = { prefix: page.query.get("prefix") ?? "", order: page.query.get("order") ?? "", level: page.query.get("level") ?? "" };
   const scale = new Scale(86_400_000, 3_600_000);
-  const watched = /** @type {Watched} */ (kind.watch?.(page));
-  const before = /** @type {SavedList<Item> | undefined} */ (lists.get(kind.path));
-  const isSame = before?.rows != null && JSON.stringify(before.filter) === JSON.stringify(filter);
-  let rows = isSame ? before.rows : null;
-  /** @type {Rows<Item> | null} */
-  let pending = null;
-  let isLoading = false;
-  // Rendering requests the next page. After a failure that must wait for the next poll, or it would repeat with every frame.
-  let mayLoadMore = true;
-  if (isSame && rows) {
-    page.top = before.top;
-    rows.signal = page.signal;
-  }
-
-  // While a search or a sort is loading, the rows still belong to the previous filter or are incomplete.
-  page.signal.addEventListener("abort", () => lists.set(kind.path, { filter, rows: isLoading ? null : rows, top: scrollY }));
+  const waits = kind.watch?.(page);
+  const saved = lists.get(kind.path)?.address === addressOf("", filter) ? lists.get(kind.path) : undefined;
+  let reading = start(/** @type {Reading<Rows<Item>> | undefined} */ (saved?.reading));
+  /**
+   * The results of the previous search, which stay visible until the new ones arrive.
+   * @type {Rows<Item> | undefined}
+   */
+  let previous;
+  page.top = saved?.top ?? 0;
+  if (saved && !isSorted()) reading.refresh();
+  page.signal.addEventListener("abort", () => lists.set(kind.path, { address: addressOf("", filter), reading, top: scrollY }));
   addEventListener("scroll", () => page.changed(), { passive: true, signal: page.signal });
   addEventListener("resize", () => page.changed(), { signal: page.signal });
-  if (!rows) load();
-  page.poll(refreshPause, poll);
 
-  return () => {
-    const [first, last] = shown();
-    if (rows && !rows.isComplete && !pending && mayLoadMore && last + overscan > rows.items.length) more(rows);
-    return [
-      heading(
-        kind.title,
-        h("span", { class: "count", role: "status" }, total()),
-        kind.isPreview && previewChip(),
-        kind.create && h("div", { class: "actions" }, h("button", { type: "button", onclick: kind.create.run }, kind.create.text)),
-      ),
-      h("p", { class: "about" }, kind.about),
-      h(
-        "div",
-        { class: "tools", key: kind.path },
-        h("input", {
-          type: "search",
-          id: "search",
-          "aria-label": "Name prefix",
-          placeholder: "Name prefix",
-          value: filter.prefix,
-          spellcheck: "false",
-          autocapitalize: "off",
-          autocomplete: "off",
-          oninput: (event) => search({ prefix: event.currentTarget.value.trim() }),
-          onkeydown: toRows,
-        }),
-        h(
-          "select",
-          { "aria-label": "Sort order", onchange: (event) => search({ order: event.currentTarget.value }) },
-          ["", ...Object.keys(kind.orders)].map((order) =>
-            h("option", { value: order, selected: order === filter.order }, order || "Sort by name"),
-          ),
-        ),
-        tabs({ "": "All names", one: "By folder" }, filter.level, (level) => search({ level })),
-      ),
-      rows?.scan && scanAge(isLoading ? null : rows.scan, load),
-      rows && folders(rows),
-      rows && unreadable(rows),
-      content(first, last),
-    ];
-  };
-
-  /** Every read reports its error under this task, so that the next successful poll clears the error. */
-  async function poll() {
-    mayLoadMore = true;
-    if (pending || !rows) return;
-    if (!rows.scan) await rows.refresh(...shown());
-    else if (isDue(rows.scan)) await sortAgain();
-  }
-
-  /**
-   * The search is stored in the URL, so that it can be shared.
-   * @param {Partial<typeof filter>} change
-   */
-  function search(change) {
-    Object.assign(filter, change);
-    const query = new URLSearchParams(Object.entries(filter).filter(([, value]) => value));
-    history.replaceState(null, "", `#/${kind.path}${query.size ? `?${query}` : ""}`);
-    load();
-  }
-
-  /** The previous results stay visible until the new ones arrive. */
-  async function load() {
-    const next = (pending = newRows());
-    const valueOf = kind.orders[filter.order];
-    isLoading = true;
-    page.changed();
-    await page.run(() => (valueOf ? next.sort(valueOf, progress, () => next === pending) : next.more()), poll);
-    if (next === pending) [rows, pending, isLoading] = [next, null, false];
-    page.changed();
-
-    function progress() {
-      if (next !== pending) return;
-      rows = next;
-      page.changed();
-    }
-  }
-
-  /** Unlike `load`, this shows no partial results, because rows would vanish and reappear while the user reads them. */
-  async function sortAgain() {
-    const next = (pending = newRows());
-    try {
-      await next.sort(
-        kind.orders[filter.order],
-        () => {},
-        () => next === pending,
-      );
-      if (next === pending) rows = next;
-    } finally {
-      if (next === pending) pending = null;
-    }
-  }
-
-  /** @returns {Rows<Item>} */
-  function newRows() {
-    return new Rows(kind.path, filter.prefix, Boolean(filter.level), page.signal);
-  }
-
-  /**
-   * The API pages through folders and names together, so a page of names can hide later folders.
-   * @param {Rows<Item>} rows
-   */
-  function folders(rows) {
-    const mayHaveMore = rows.delimiter !== null && !rows.isComplete;
-    if (rows.prefixes.size === 0 && !mayHaveMore) return null;
-    return h(
+  return () => [
+    heading(
+      kind.title,
+      h("span", { class: "count", role: "status" }, total()),
+      kind.isPreview && previewChip(),
+      h("div", { class: "actions" }, kind.create?.(page)),
+    ),
+    note(kind.about),
+    h(
       "div",
-      { class: "tabs", role: "group", "aria-label": "Folders" },
-      [...rows.prefixes].sort().map((prefix) => h("button", { type: "button", key: prefix, onclick: () => search({ prefix }) }, prefix)),
-      mayHaveMore && h("button", { type: "button", class: "more", key: "", onclick: () => pending || more(rows) }, "Look for more folders"),
+      { class: "tools", key: "tools" },
+      h("input", {
+        ...searchField("Name prefix", filter.prefix),
+        oninput: (event) => search({ prefix: event.currentTarget.value.trim() }),
+        onkeydown: toRows,
+      }),
+      h(
+        "select",
+        { "aria-label": "Sort order", onchange: (event) => search({ order: event.currentTarget.value }) },
+        ["", ...Object.keys(kind.orders)].map((order) =>
+          h("option", { value: order, selected: order === filter.order }, order || "Sort by name"),
+        ),
+      ),
+      tabs({ "": "All names", one: "By folder" }, filter.level, (level) => search({ level })),
+    ),
+    filter.level && parents(),
+    previous?.seen && !reading.value && !reading.error ? table(previous) : reading.show(content, isSorted()),
+  ];
+
+  function isSorted() {
+    return Object.hasOwn(kind.orders, filter.order);
+  }
+
+  /**
+   * @param {Reading<Rows<Item>>} [earlier]
+   * @returns {Reading<Rows<Item>>}
+   */
+  function start(earlier) {
+    const query = { prefix: filter.prefix, delimiter: filter.level && "/" };
+    if (!isSorted()) return new Reading(page, (signal, rows) => readRange(kind.path, query, shown(), signal, rows), 5000, earlier);
+    return new Reading(
+      page,
+      (signal, _, progress) => readSorted(kind.path, query, kind.orders[filter.order], signal, progress),
+      (rows) => scanPause(rows.seen),
+      earlier,
     );
   }
 
-  /** @param {Rows<Item>} next */
-  async function more(next) {
-    pending = next;
-    mayLoadMore = false;
-    await page.run(async () => {
-      await next.more();
-      mayLoadMore = true;
-    }, poll);
-    if (next === pending) pending = null;
-    page.changed();
+  /** @param {Partial<typeof filter>} change */
+  function search(change) {
+    page.setQuery(Object.assign(filter, change));
+    previous = reading.value ?? previous;
+    reading.stop();
+    reading = start();
+  }
+
+  /** Links to the top level, and to each folder on the way to this one. */
+  function parents() {
+    const folders = [...filter.prefix.matchAll(/[^/]*\//g)].map((match) =>
+      folder(filter.prefix.slice(0, match.index) + match[0], match[0]),
+    );
+    return h("p", { class: "parents", role: "navigation", "aria-label": "Folders" }, folder("", "Top level"), folders);
   }
 
   /**
-   * @param {number} first
-   * @param {number} last
+   * @param {string} prefix
+   * @param {string} text
    */
-  function content(first, last) {
-    if (!rows) return loading();
-    if (rows.items.length > 0) return table(rows, first, last);
-    const isEmpty = rows.prefixes.size + rows.unreadable.size === 0 && rows.scan?.endedAt !== null;
-    return isEmpty && h("p", { class: "empty" }, filter.prefix ? `No name starts with “${filter.prefix}”.` : kind.none);
+  function folder(prefix, text) {
+    return h("a", { href: addressOf(kind.path, { ...filter, prefix }), class: "name" }, truncated(text));
+  }
+
+  /** @param {Rows<Item>} rows */
+  function content(rows) {
+    // Only the rows near the viewport are refreshed, so scrolling can reveal old rows or the end of the loaded ones.
+    const [first, last] = shown();
+    const needsRead = rows.all.slice(first, last).some(isOld) || (rows.next !== null && last >= rows.all.length);
+    if (needsRead && reading.isIdle) reading.refresh();
+    if (rows.all.length === 0) return empty(filter.prefix ? `No name starts with “${filter.prefix}”.` : kind.none);
+    return [waits?.current === null && note("Possible deadlocks are not marked, because the waits could not be read."), table(rows)];
+  }
+
+  /** @param {Row<Item>} row */
+  function isOld(row) {
+    return !isSorted() && performance.now() - row.readAt > maxAge;
   }
 
   function total() {
-    if (!rows) return "";
-    if (isLoading) return "Loading…";
-    if (rows.scan && rows.scan.seen > rows.items.length) return `top ${count(rows.items.length)} of ${count(rows.scan.seen)}`;
-    const names = `${count(rows.items.length)}${rows.isComplete ? "" : "+"}`;
-    return rows.prefixes.size > 0 ? `${names} here, ${counted(rows.prefixes.size, "folder")}` : names;
+    if (!reading.value || !reading.isComplete) return reading.error ? "" : "Loading…";
+    const { all, next, seen } = reading.value;
+    if (seen > all.length) return `top ${count(all.length)} of ${count(seen)}`;
+    const folders = all.filter((row) => row.isFolder).length;
+    const names = `${count(all.length - folders)}${next === null ? "" : "+"}`;
+    const oldest = all.reduce((time, row) => Math.min(time, row.readAt), Infinity);
+    return [
+      folders > 0 ? `${names} here, ${counted(folders, "folder")}${next === null ? "" : " so far"}` : names,
+      all.some(isOld) && ` as of ${moment(new Date(Date.now() - performance.now() + oldest))}`,
+    ];
   }
 
-  /**
-   * @param {Rows<Item>} rows
-   * @param {number} first
-   * @param {number} last
-   */
-  function table(rows, first, last) {
-    const total = rows.isComplete ? rows.items.length + 1 : -1;
-    const below = Math.max(0, rows.items.length - last);
+  /** @param {Rows<Item>} rows */
+  function table({ all, next }) {
+    const [first, last] = shown();
     return h(
       "div",
       {
         class: `table ${kind.path}`,
+        key: "table",
         role: "table",
         "aria-label": kind.title,
-        "aria-rowcount": total,
+        "aria-rowcount": next === null ? all.length + 1 : -1,
         vars: kind.hasTimes ? scale.vars : undefined,
       },
       h(
@@ -225,24 +162,35 @@ export function list(kind, page) {
       ),
       h(
         "div",
-        { class: "rows", role: "rowgroup", vars: { "--above": first, "--below": below }, onkeydown: move },
-        rows.items.slice(first, last).map((item, i) =>
+        { class: "rows", role: "rowgroup", vars: { "--above": first, "--below": Math.max(0, all.length - last) }, onkeydown: move },
+        all.slice(first, last).map((row, i) =>
           h(
             "div",
-            { key: nameOf(item), class: "row", role: "row", "aria-rowindex": first + i + 2, onclick: openRow, onauxclick: openRow },
-            h("span", { role: "cell" }, link(kind.path, nameOf(item))),
-            kind.row(item, scale, watched).map((cell) => h("span", { role: "cell" }, cell)),
-            h("span", { role: "cell", class: "summary" }, kind.summary(item, watched)),
+            {
+              key: row.name,
+              class: `row ${isOld(row) ? "old" : ""}`,
+              role: "row",
+              "aria-rowindex": first + i + 2,
+              onclick: openRow,
+              onauxclick: openRow,
+            },
+            h("span", { role: "cell" }, row.isFolder ? folder(row.name, row.name) : link(kind.path, row.name)),
+            cellsOf(row),
           ),
         ),
       ),
     );
   }
-}
 
-/** @param {{ unreadable: Map<string, string> }} rows */
-const unreadable = (rows) =>
-  [...rows.unreadable].map(([name, error]) => h("p", { class: "problem" }, `“${name}” is not listed, because it is unreadable. ${error}`));
+  /** @param {Row<Item>} row */
+  function cellsOf({ item, error }) {
+    if (!item) return h("span", { role: "cell", class: "other" }, error ? [chip("unreadable", "bad"), " ", error] : "Folder");
+    return [
+      kind.row(item, scale, waits?.current).map((cell) => h("span", { role: "cell" }, cell)),
+      h("span", { role: "cell", class: "summary" }, kind.summary(item, waits?.current)),
+    ];
+  }
+}
 
 /**
  * The header of the timeline column is its axis.

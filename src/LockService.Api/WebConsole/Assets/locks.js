@@ -1,22 +1,19 @@
 // Locks: holders and waiters.
 
 import { pathOf } from "./api.js";
-import { reason, required } from "./change.js";
 import { h } from "./dom.js";
+import { reason } from "./fields.js";
 import { count, counted, duration, since } from "./format.js";
-import { chip, empty, panel, truncated } from "./parts.js";
-import { holds, lanes, waits } from "./timeline.js";
+import { chip, panel, truncated } from "./parts.js";
+import { holderCountOf, holdersAndWaiters } from "./timeline.js";
 import { held, leftOf, track } from "./times.js";
 import { watchWaits } from "./waits.js";
 
-/** @import { Api, Kind, Label, Timed, Waits } from "../types.js" */
+/** @import { Action, Api, Kind, Label, Timed, Waits } from "../types.js" */
 /** @import { Scale } from "./times.js" */
 
 /** @param {Api["ListedLockReply"]} lock */
 const ageOf = (lock) => Math.max(0, ...lock.holders.map((holder) => since(holder.acquiredAt)));
-
-/** The service lists at most this many holders of a lock. */
-const maxHolders = 100;
 
 /**
  * The number of holders comes first, so that a long name cannot push it out of view.
@@ -26,7 +23,7 @@ const holders = (lock) =>
   h(
     "span",
     { class: "holders" },
-    lock.holders.length > 1 && chip(`${count(lock.holders.length)}${lock.holders.length < maxHolders ? "" : "+"} shared`, "good"),
+    lock.holders.length > 1 && chip(`${count(holderCountOf(lock))} shared`, "good"),
     truncated(lock.holders[0].owner),
   );
 
@@ -35,9 +32,9 @@ const deadlock = ["possible deadlock", "bad"];
 
 /**
  * @param {Api["ListedLockReply"]} lock
- * @param {Waits} seen
+ * @param {Waits | null} [seen]
  */
-const waitersOf = (lock, seen) => (seen.deadlockedLocks.has(lock.name) ? chip(...deadlock) : waiting(lock.queueLength));
+const waitersOf = (lock, seen) => (seen?.deadlockedLocks.has(lock.name) ? chip(...deadlock) : waiting(lock.queueLength));
 
 /**
  * The row of a lock that has no holder but is in its lock delay.
@@ -50,9 +47,6 @@ const blockedRow = (lock, scale) => [
   h("span", { class: "dim" }, `free in ${duration(lock.lockDelayRemainingMs ?? 0)}`),
   waiting(lock.queueLength),
 ];
-
-/** @param {Api["LockReply"]} lock */
-const next = ({ waiters: [first] }) => (first ? `The next waiter is ${first.owner}.` : "There are no waiters.");
 
 /**
  * The number of waiters in a list row.
@@ -72,11 +66,11 @@ export const line = (number) => (number > 0 ? [[counted(number, "waiter"), "wait
  * @returns {Label}
  */
 function stateOf(lock) {
-  if (lock.held) return [lock.mode === "shared" ? "shared" : "held", "good"];
+  if (lock.held) return [lock.mode === "shared" ? `${count(holderCountOf(lock))} shared` : "held", "good"];
   return lock.lockDelayRemainingMs ? [`unavailable for ${duration(lock.lockDelayRemainingMs)}`, "bad"] : ["free", ""];
 }
 
-/** @type {Kind<Api["ListedLockReply"], Api["LockReply"], Waits>} */
+/** @type {Kind<Api["ListedLockReply"], Api["LockReply"]>} */
 export const locks = {
   path: "locks",
   title: "Locks",
@@ -100,44 +94,48 @@ export const locks = {
     lock.held && holders(lock),
   ],
 
-  status: (lock, seen) => [stateOf(lock), ...line(lock.queueLength), ...(seen.deadlockedLocks.has(lock.name) ? [deadlock] : [])],
+  status: (lock, seen) => [stateOf(lock), ...line(lock.queueLength), ...(seen?.deadlockedLocks.has(lock.name) ? [deadlock] : [])],
 
   events: (name) => ({ path: `${pathOf("locks", name)}/events` }),
 
-  show: (lock) =>
-    panel(
-      "State",
-      lock.holders.length + lock.waiters.length === 0
-        ? empty("No holders or waiters.")
-        : lanes(
-            [
-              ...lock.holders.map((holder) =>
-                holds(lock, holder.owner, holder.acquiredAt, holder, {
-                  note: holder.mode === "shared" && "shared",
-                  more: `fencing token ${holder.fencingToken}`,
-                  values: holder.metadata,
-                }),
-              ),
-              ...lock.waiters.map((waiter) => waits(lock, waiter, waiter.mode === "shared" && "shared")),
-            ],
-            lock.queueLength - lock.waiters.length,
-          ),
-    ),
+  show: (lock) => panel("State", holdersAndWaiters(lock)),
 
-  actions: (lock, name) => [
-    (lock.held || lock.lockDelayRemainingMs != null) && {
-      label: "Force-release…",
-      title: `Force-release “${name}”?`,
-      text: lock.held
-        ? `The lock is taken from ${lock.holders.map((holder) => holder.owner).join(", ")} immediately. A holder may keep working until it notices. ${next(lock)}`
-        : "The lock delay ends immediately. The previous holder may still be working.",
-      fields: [reason],
-      button: "Force-release lock",
-      danger: true,
-      run: ({ reason }, send) => {
-        const fencingToken = lock.held ? lock.holders.map((holder) => holder.fencingToken) : required(lock.lockDelayTokens);
-        return send("DELETE", pathOf("locks", name), { query: { reason, fencingToken } });
-      },
-    },
-  ],
+  actions: (lock) => [(lock.held || lock.lockDelayRemainingMs != null) && forceRelease(lock)],
 };
+
+/**
+ * A request can name only the holders that the service lists, so any others keep the lock.
+ * @param {Api["LockReply"]} lock
+ * @returns {Action<unknown>}
+ */
+function forceRelease(lock) {
+  const {
+    name,
+    held,
+    holders,
+    waiters: [first],
+    lockDelayRemainingMs,
+    lockDelayTokens,
+  } = lock;
+  const others = holderCountOf(lock) - holders.length;
+  const delay = held ? Math.max(lockDelayRemainingMs ?? 0, ...holders.map((holder) => holder.lockDelayMs ?? 0)) : 0;
+  const fencingToken = held ? holders.map((holder) => holder.fencingToken) : lockDelayTokens;
+  return {
+    label: "Force-release…",
+    title: `Force-release “${name}”?`,
+    text: [
+      held
+        ? `The lock is taken from ${holders.length > 1 ? `the ${holders.length} holders` : "the holder"} below immediately. A holder may keep working until it notices. `
+        : `The lock delay ends now instead of in ${duration(lockDelayRemainingMs ?? 0)}. The previous holder may still be working. `,
+      others > 0 && `${counted(others, "other holder keeps", "other holders keep")} the lock until you force-release it again. `,
+      delay > 0 && `A lock delay of ${duration(delay)} comes first, during which no waiter gets the lock. `,
+      first ? `The next waiter is ${first.owner}.` : "There are no waiters.",
+    ],
+    names: holders.map((holder) => holder.owner),
+    fields: [reason],
+    button: "Force-release lock",
+    danger: true,
+    run: (values, send) => send("DELETE", pathOf("locks", name), { query: { ...values, fencingToken } }),
+    done: held ? `Force-released ${counted(holders.length, "holder")}.` : "Ended the lock delay.",
+  };
+}

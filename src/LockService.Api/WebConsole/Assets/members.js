@@ -1,11 +1,11 @@
 // Elections and groups.
 
 import { pathOf } from "./api.js";
-import { reason, required } from "./change.js";
 import { h } from "./dom.js";
+import { reason } from "./fields.js";
 import { count, counted, duration, since } from "./format.js";
 import { isObject } from "./json.js";
-import { chip, empty, panel, truncated } from "./parts.js";
+import { chip, empty, note, panel, truncated } from "./parts.js";
 import { holds, lanes } from "./timeline.js";
 import { held, leftOf, track } from "./times.js";
 
@@ -13,6 +13,12 @@ import { held, leftOf, track } from "./times.js";
 
 /** @param {Api["ElectionReply"]} election */
 const leadsFor = (election) => (election.leader ? since(election.leader.electedAt) : 0);
+
+/**
+ * The number of waiting candidates, of which the service lists at most 100.
+ * @param {Api["ElectionReply"]} election
+ */
+const standbys = ({ candidates }) => `${candidates.length}${candidates.length < 100 ? "" : "+"}`;
 
 /** @type {Kind<Api["ElectionReply"]>} */
 export const elections = {
@@ -28,9 +34,9 @@ export const elections = {
     truncated(election.leader?.candidate ?? "none"),
     election.leader && track(held(scale, leadsFor(election), leftOf(election.leader, election))),
     duration(leadsFor(election)),
-    count(election.candidates.length),
+    standbys(election),
   ],
-  summary: (election) => [`${count(election.candidates.length)} waiting · leader`, truncated(election.leader?.candidate ?? "none")],
+  summary: (election) => [`${standbys(election)} waiting · leader`, truncated(election.leader?.candidate ?? "none")],
   status: (election) => [election.leader ? ["has a leader", "good"] : ["no leader", "bad"]],
   events: (name) => ({ path: `${pathOf("elections", name)}/events` }),
   actions: ({ leader, candidates }, name) => [
@@ -42,6 +48,7 @@ export const elections = {
       button: "Remove leader",
       danger: true,
       run: ({ reason }, send) => send("DELETE", pathOf("elections", name), { query: { reason, fencingToken: leader.term } }),
+      done: `Removed the leader ${leader.candidate}.`,
     },
   ],
 
@@ -58,10 +65,8 @@ export const elections = {
             }),
           ]),
       election.candidates.length > 0 &&
-        h(
-          "p",
-          { class: "about" },
-          "Candidates: ",
+        note(
+          election.candidates.length < 100 ? "Candidates: " : "The first 100 candidates: ",
           election.candidates.map((candidate) => chip(truncated(candidate))),
         ),
     ),
@@ -99,12 +104,13 @@ export const groups = {
       label: "Remove member…",
       title: `Remove a member of “${name}”?`,
       text: "The member’s partitions are reassigned immediately, but the member may keep working on them until it notices the removal. It can join again.",
-      fields: [{ name: "member", label: "Member", options: Object.fromEntries(members.map(({ member }) => [member, member])) }, reason],
+      fields: [{ name: "member", label: "Member", options: members.map(({ member }) => [member, member]) }, reason],
       button: "Remove member",
       danger: true,
-      run: ({ member, reason }, send) => {
-        const fencingToken = required(members.find((shown) => shown.member === member)?.fencingToken);
-        return send("DELETE", pathOf("groups", name), { query: { member, reason, fencingToken } });
+      run: async ({ member, reason }, send) => {
+        const fencingToken = members.find((shown) => shown.member === member)?.fencingToken;
+        await send("DELETE", pathOf("groups", name), { query: { member, reason, fencingToken } });
+        return `Removed the member ${member}.`;
       },
     },
   ],

@@ -1,15 +1,18 @@
 // The drawer that shows one message of a queue, with its body, its delivery history and the actions on it.
 
-import { messageOf, pathOf, read } from "./api.js";
-import { change, ConflictError, reason, required } from "./change.js";
-import { h, show } from "./dom.js";
+import { orNull, pathOf, read } from "./api.js";
+import { actionButtons, tally } from "./change.js";
+import { h } from "./dom.js";
+import { reason } from "./fields.js";
 import { duration, moment } from "./format.js";
 import { stringifyJson } from "./json.js";
-import { chip, empty, facts, log, truncated } from "./parts.js";
+import { Page } from "./page.js";
+import { button, chip, empty, excerpt, facts, log, truncated } from "./parts.js";
+import { Reading } from "./reading.js";
 
 /** @import { Action, Api, Label, Subject } from "../types.js" */
 
-/** @typedef {Api["QueueMessageReply"]} Message */
+/** @typedef {Api["QueueMessageReply"] & { asOf?: string | null }} Message */
 
 /** @type {Record<string, string>} */
 export const states = { ready: "Ready", leased: "Leased", delayed: "Delayed", dead: "Dead-lettered" };
@@ -24,57 +27,52 @@ const ends = {
 };
 
 /**
- * Opens the drawer, which app.js closes with the view.
- * @param {string} queue
+ * Opens the drawer, which closes with its view.
+ * @param {string} name The queue.
  * @param {string} id
+ * @param {Page} view
  * @param {() => void} changed
  */
-export async function openMessage(queue, id, changed) {
+export function openMessage(name, id, view, changed) {
+  const content = h("div", { class: "content" });
+  const drawer = h("dialog", { class: "drawer", "aria-labelledby": "message-title" }, content);
+  const page = new Page(content, view);
+  const load = (/** @type {AbortSignal} */ signal) =>
+    orNull(/** @type {Promise<Api["QueueMessageReply"]>} */ (read(pathOf("queues", name, "messages", id), null, signal)));
+  const reading = new Reading(page, load, 3000);
   /** @type {Subject<Message>} */
   const subject = {
     noun: "message",
-    read: async () => /** @type {Message | null} */ (await read(pathOf("queues", queue, "messages", id))),
-    render: (message) => h("section", { class: "panel" }, factsOf(message)),
+    page,
+    // A redrive has no `version`. The queue's `asOf` spares a message that has changed since, so it must not be newer than the message.
+    async read(signal) {
+      const queue = /** @type {Api["QueueReply"] | null} */ (await orNull(read(pathOf("queues", name), null, signal)));
+      const message = queue && (await load(signal));
+      return message && { ...message, asOf: queue.asOf };
+    },
+    render: (message) => h("section", { class: "panel" }, factsOf(message), history(message)),
+    status: (message) => [[states[message.state].toLowerCase()]],
+    changed() {
+      reading.refresh();
+      changed();
+    },
   };
-  const content = h("div", { class: "content" });
-  /** @type {HTMLDialogElement} */
-  const drawer = h("dialog", { class: "drawer", "aria-labelledby": "message-title", onclose: () => drawer.remove() }, content);
+  drawer.onclose = () => page.close();
+  page.signal.addEventListener("abort", () => drawer.remove());
   document.body.append(drawer);
-  drawer.showModal();
-  await load();
-
-  async function load() {
-    let message = null;
-    try {
-      message = await subject.read();
-    } catch (e) {
-      show(content, h("p", { class: "problem", role: "alert" }, messageOf(e)), close());
-      return;
-    }
-
-    show(
-      content,
-      h("h2", { id: "message-title" }, "Message"),
+  page.open(() => [
+    h("h2", { id: "message-title" }, "Message"),
+    reading.show((message) =>
       message ? describe(message) : empty("The message no longer exists. It was acknowledged or deleted, or it expired."),
-      h("div", { class: "buttons" }, message && actions(queue, message).map((action) => action && button(action)), close()),
-    );
-  }
-
-  /** @param {Action<Message>} action */
-  function button(action) {
-    return h("button", { type: "button", class: action.danger ? "danger quiet" : "main", onclick: () => confirm(action) }, action.label);
-  }
-
-  /** @param {Action<Message>} action */
-  async function confirm(action) {
-    await change(action, subject);
-    changed();
-    await load();
-  }
-
-  function close() {
-    return h("button", { type: "button", onclick: () => drawer.close() }, "Close");
-  }
+    ),
+    h(
+      "div",
+      { class: "buttons", key: "buttons" },
+      reading.value && actionButtons(subject, reading.value, (message) => actions(name, message)),
+      button("Close", () => drawer.close(), { key: "close" }),
+    ),
+  ]);
+  drawer.showModal();
 }
 
 /** @param {Message} message */
@@ -94,8 +92,14 @@ const factsOf = (message) =>
 /** @param {Message} message */
 const describe = (message) => [
   factsOf(message),
-  h("pre", { tabindex: "0", "aria-label": "Body" }, stringifyJson(message.body, 2)),
   h("h3", null, "Latest deliveries"),
+  history(message),
+  h("h3", null, "Body"),
+  h("pre", { tabindex: "0", "aria-label": "Body" }, stringifyJson(message.body, 2)),
+];
+
+/** @param {Message} message */
+const history = (message) =>
   message.deliveries.length === 0
     ? empty("Not delivered yet.")
     : log(
@@ -109,18 +113,17 @@ const describe = (message) => [
               h("time", null, moment(delivery.at)),
               h("span", { class: "who" }, truncated(delivery.owner ?? "")),
               chip(...ends[delivery.ended]),
-              delivery.reason && h("q", null, delivery.reason),
+              delivery.reason && h("div", { class: "reason" }, excerpt(delivery.reason)),
             ),
           ),
-      ),
-];
+      );
 
 /**
  * @param {string} queue
  * @param {Message} message
  * @returns {(Action<Message> | false)[]}
  */
-function actions(queue, { messageId, state, version, owner = "A consumer", blocksGroup }) {
+function actions(queue, { messageId, state, version, owner = "A consumer", blocksGroup, asOf }) {
   const path = pathOf("queues", queue, "messages", messageId);
   const isLeased = state === "leased";
   return [
@@ -133,7 +136,8 @@ function actions(queue, { messageId, state, version, owner = "A consumer", block
       fields: [reason],
       button: "Delete message",
       danger: true,
-      run: ({ reason }, send) => send("DELETE", path, { query: { reason, version: required(version), force: isLeased || null } }),
+      run: ({ reason }, send) => send("DELETE", path, { query: { reason, version, force: isLeased || null } }),
+      done: "Deleted the message.",
     },
     isLeased && {
       label: "Revoke delivery…",
@@ -142,7 +146,8 @@ function actions(queue, { messageId, state, version, owner = "A consumer", block
       fields: [reason],
       button: "Revoke delivery",
       danger: true,
-      run: ({ reason }, send) => send("POST", `${path}/revoke`, { query: { reason, version: required(version) } }),
+      run: ({ reason }, send) => send("POST", `${path}/revoke`, { query: { reason, version } }),
+      done: "Revoked the delivery.",
     },
     state === "delayed" && {
       label: "Deliver now…",
@@ -150,7 +155,8 @@ function actions(queue, { messageId, state, version, owner = "A consumer", block
       text: "Its remaining delay is dropped.",
       fields: [reason],
       button: "Deliver message",
-      run: ({ reason }, send) => send("PATCH", path, { query: { reason, version: required(version) }, body: { delayMs: 0 } }),
+      run: ({ reason }, send) => send("PATCH", path, { query: { reason, version }, body: { delayMs: 0 } }),
+      done: "Dropped the delay.",
     },
     state === "dead" && {
       label: "Redrive…",
@@ -159,8 +165,8 @@ function actions(queue, { messageId, state, version, owner = "A consumer", block
       fields: [reason],
       button: "Redrive message",
       run: async (query, send) => {
-        const { body } = await send("POST", `${pathOf("queues", queue)}/redrive`, { query, body: { messageIds: [messageId] } });
-        if (/** @type {Api["RedriveReply"]} */ (body).redriven === 0) throw new ConflictError();
+        const { body } = await send("POST", `${pathOf("queues", queue)}/redrive`, { query, body: { messageIds: [messageId], asOf } });
+        return tally("Redrove", /** @type {Api["RedriveReply"]} */ (body).redriven, 1);
       },
     },
   ];

@@ -1,14 +1,15 @@
 // The messages of a queue, and the groups that dead letters block.
 
-import { pathOf, read } from "./api.js";
-import { change, reason, required } from "./change.js";
+import { pages, pathOf } from "./api.js";
+import { changeButton, tally } from "./change.js";
 import { h } from "./dom.js";
+import { reason } from "./fields.js";
 import { counted, duration, line, moment } from "./format.js";
 import { openMessage, states } from "./message.js";
-import { chip, empty, loading, log, panel, tabs, truncated } from "./parts.js";
+import { button, chip, empty, log, note, panel, tabs, truncated } from "./parts.js";
+import { Reading } from "./reading.js";
 
-/** @import { Api, Child, Loaded, Subject } from "../types.js" */
-/** @import { Page } from "./page.js" */
+/** @import { Api, Change, Child, Loaded, Subject } from "../types.js" */
 
 const pageSize = 50;
 
@@ -18,20 +19,26 @@ const maxBlockedGroups = 10;
 /**
  * The panels that list the blocked groups, and the messages in the selected state.
  * @param {string} name
- * @param {Page} page
  * @param {Subject<Loaded<Api["QueueReply"]>>} subject
  * @returns {(queue: Api["QueueReply"]) => Child}
  */
-export function messages(name, page, subject) {
-  /** `cursors` has the cursor of each page after the first, up to the displayed page. */
-  let selected = { state: "", cursors: /** @type {string[]} */ ([]) };
-  /** @type {Api["QueueMessagesReply"] | null} */
-  let list = null;
-  page.poll(3000, load);
+export function messages(name, subject) {
+  const { page } = subject;
+  let state = page.query.get("state") ?? "";
+  /**
+   * The cursor of each page after the first, up to the displayed page.
+   * @type {string[]}
+   */
+  let cursors = [];
+  /** @type {Reading<Api["QueueMessagesReply"]> | undefined} */
+  let reading;
+  const both = { ...subject, changed: () => [subject.changed(), reading?.refresh()] };
 
   return (queue) => {
-    if (!selected.state) choose(Object.entries(sizesOf(queue)).find(([, size]) => size > 0)?.[0] ?? "ready");
-    const { state } = selected;
+    if (!Object.hasOwn(states, state)) state = Object.entries(sizesOf(queue)).find(([, size]) => size > 0)?.[0] ?? "ready";
+    reading ??= new Reading(page, (signal) => readMessages(name, { state, after: cursors.at(-1) }, signal), 3000);
+    const selected = state;
+    const canPurge = state !== "leased" && (sizesOf(queue)[state] > 0 || Boolean(reading.value?.items.length));
     return [
       queue.blockedGroups && blockedGroups(queue.blockedGroups),
       panel(
@@ -43,17 +50,13 @@ export function messages(name, page, subject) {
           h(
             "div",
             { class: "actions" },
-            sizesOf(queue)[state] > 0 &&
-              state !== "leased" &&
-              h(
-                "button",
-                { type: "button", class: "danger quiet", onclick: () => purge(queue, state) },
-                `Purge ${states[state].toLowerCase()} messages…`,
-              ),
+            canPurge && changeButton(`Purge ${states[state].toLowerCase()} messages…`, both, (current) => purge(current, selected), true),
           ),
         ),
-        content(),
-        pager(),
+        reading.show(({ items }) =>
+          items.length > 0 ? log("Messages", items.map(row)) : empty(cursors.length > 0 ? "No further messages." : "No messages."),
+        ),
+        pager(reading.value?.next),
       ),
     ];
   };
@@ -62,7 +65,7 @@ export function messages(name, page, subject) {
   function blockedGroups(groups) {
     return panel(
       "Blocked groups",
-      h("p", { class: "about" }, "The later messages of each group wait until you redrive or delete its dead letter."),
+      note("The later messages of each group wait until you redrive or delete its dead letter."),
       log(
         "Blocked groups",
         groups.map(({ groupId, messageId }) =>
@@ -71,97 +74,108 @@ export function messages(name, page, subject) {
             { key: groupId, class: "blocked" },
             h("span", { class: "who" }, truncated(groupId)),
             h("span", { class: "dim" }, "is blocked by message"),
-            opener(messageId, messageId),
+            opener(messageId, h("code", null, messageId)),
           ),
         ),
       ),
-      groups.length >= maxBlockedGroups && h("p", { class: "about" }, "There may be more. Their dead letters are marked below."),
+      groups.length >= maxBlockedGroups && note("There may be more. Their dead letters are marked below."),
     );
   }
 
-  function content() {
-    if (!list) return loading();
-    if (list.items.length === 0) return empty(selected.cursors.length > 0 ? "No further messages." : "No messages.");
-    return log(
-      "Messages",
-      list.items.map((item) =>
-        h(
-          "li",
-          { key: item.messageId },
-          h("time", null, moment(item.enqueuedAt)),
-          opener(item.messageId, line(item.body)),
-          item.blocksGroup && chip("blocks its group", "bad"),
-          h("span", { class: "dim" }, `priority ${item.priority}, ${counted(item.deliveryCount, "delivery", "deliveries")}`),
-          item.heldMs != null && h("span", { class: "who" }, "held by ", truncated(item.owner ?? ""), ` for ${duration(item.heldMs)}`),
-          why(item),
-        ),
+  /**
+   * Two lines, however long the message is. The first begins with the reason of the latest failure.
+   * @param {Api["QueueMessageReply"]} message
+   */
+  function row({ messageId, body, deliveries, enqueuedAt, blocksGroup, priority, deliveryCount, owner, heldMs }) {
+    const why = deliveries.findLast((delivery) => delivery.reason)?.reason;
+    const text = line(body).trim().slice(0, 300);
+    return h(
+      "li",
+      { key: messageId, class: "message" },
+      h(
+        "div",
+        null,
+        h("time", null, moment(enqueuedAt)),
+        why && h("q", { title: why }, why.replace(/^(.{60}).{4,}(.{60})$/su, "$1 … $2")),
+        blocksGroup && chip("blocks its group", "bad"),
+        heldMs != null && h("span", { class: "who" }, "held by ", truncated(owner ?? ""), ` for ${duration(heldMs)}`),
+        h("span", { class: "dim" }, `priority ${priority}, ${counted(deliveryCount, "delivery", "deliveries")}`),
       ),
+      opener(messageId, text ? h("code", null, text) : h("span", { class: "dim" }, "Blank body")),
     );
   }
 
   /**
    * @param {string} id
-   * @param {string} text
+   * @param {Child} text
    */
   function opener(id, text) {
-    return h("button", { type: "button", class: "plain", onclick: () => openMessage(name, id, reload) }, h("code", null, text));
+    return button(text, () => openMessage(name, id, page, both.changed), { class: "plain" });
   }
 
-  function pager() {
-    const { state, cursors } = selected;
-    const next = list?.next;
+  /** @param {string | null} [next] */
+  function pager(next) {
     if (cursors.length === 0 && !next) return null;
     return h(
       "div",
       { class: "buttons" },
       h("span", { class: "dim" }, `Page ${cursors.length + 1}`),
-      h("button", { type: "button", disabled: cursors.length === 0, onclick: () => choose(state, cursors.slice(0, -1)) }, "Previous page"),
-      h("button", { type: "button", disabled: !next, onclick: () => next && choose(state, [...cursors, next]) }, "Next page"),
+      button("Previous page", () => choose(state, cursors.slice(0, -1)), { disabled: cursors.length === 0 }),
+      button("Next page", () => next && choose(state, [...cursors, next]), { disabled: !next }),
     );
   }
 
   /**
-   * @param {string} state
-   * @param {string[]} cursors
+   * @param {string} chosen
+   * @param {string[]} path
    */
-  function choose(state, cursors = []) {
-    selected = { state, cursors };
-    list = null;
+  function choose(chosen, path = []) {
+    reading?.stop();
+    [state, cursors, reading] = [chosen, path, undefined];
+    page.setQuery({ state });
     page.changed();
-    page.run(load);
+  }
+}
+
+/**
+ * The next page that has messages, or the empty end of the list.
+ * @param {string} name
+ * @param {{ state: string, after?: string }} query
+ * @param {AbortSignal} signal
+ */
+async function readMessages(name, query, signal) {
+  for await (const page of pages(`${pathOf("queues", name)}/messages`, { ...query, limit: pageSize }, signal)) {
+    if (page.items.length > 0) return /** @type {Api["QueueMessagesReply"]} */ (page);
   }
 
-  /**
-   * @param {Api["QueueReply"]} queue
-   * @param {string} state
-   */
-  async function purge(queue, state) {
-    await change(
-      {
-        title: `Purge ${counted(sizesOf(queue)[state], `${states[state].toLowerCase()} message`)} of “${name}”?`,
-        text: "This cannot be undone. Messages that arrive or change after this dialog opened are kept.",
-        fields: [reason],
-        button: "Purge messages",
-        danger: true,
-        run: (query, send) => send("POST", `${pathOf("queues", name)}/purge`, { query, body: { state, asOf: required(queue.asOf) } }),
+  return { items: [], next: null };
+}
+
+/**
+ * @param {Api["QueueReply"]} queue
+ * @param {string} state
+ * @returns {Change<unknown> | false}
+ */
+function purge(queue, state) {
+  const size = sizesOf(queue)[state];
+  return (
+    size > 0 && {
+      title: `Purge ${counted(size, `${states[state].toLowerCase()} message`)} of “${queue.name}”?`,
+      text: [
+        "This cannot be undone. Messages that arrive or change after this dialog opened are kept.",
+        state === "dead" &&
+          queue.settings.onDeadLetter === "stop" &&
+          " Groups that these dead letters block continue with their next message.",
+      ],
+      fields: [reason],
+      button: "Purge messages",
+      danger: true,
+      run: async (query, send) => {
+        const { body } = await send("POST", `${pathOf("queues", queue.name)}/purge`, { query, body: { state, asOf: queue.asOf } });
+        return tally("Purged", /** @type {Api["PurgeReply"]} */ (body).purged, size);
       },
-      subject,
-    );
-    reload();
-  }
-
-  function reload() {
-    page.run(load);
-    page.run(subject.read);
-  }
-
-  async function load() {
-    const requested = selected;
-    if (!requested.state) return;
-    const query = { state: requested.state, after: requested.cursors.at(-1), limit: pageSize };
-    const found = /** @type {Api["QueueMessagesReply"] | null} */ (await read(`${pathOf("queues", name)}/messages`, query, page.signal));
-    if (requested === selected) list = found ?? { items: [], next: null };
-  }
+    }
+  );
 }
 
 /**
@@ -170,12 +184,3 @@ export function messages(name, page, subject) {
  * @returns {Record<string, number>}
  */
 const sizesOf = ({ deadLettered, ready, delayed, leased }) => ({ dead: deadLettered, ready, delayed, leased });
-
-/**
- * The most recent nack reason. Only the beginning and the end of a stack trace fit into the list.
- * @param {Api["QueueMessageReply"]} message
- */
-const why = (message) => {
-  const last = message.deliveries.findLast((delivery) => delivery.reason);
-  return last && h("q", null, last.reason?.replace(/^(.{60}).{4,}(.{60})$/su, "$1 … $2"));
-};

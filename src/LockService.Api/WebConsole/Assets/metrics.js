@@ -1,10 +1,11 @@
 // Polls /metrics, if the user may read it.
 
-import { keyName, requestTimeout } from "./api.js";
+import { keyName, requestTimeout, UnavailableError } from "./api.js";
 import { whenAvailable } from "./connection.js";
+import { Reading } from "./reading.js";
 import { timeoutSignal } from "./signals.js";
 
-/** @import { Metrics, Series } from "../types.js" */
+/** @import { Load, Metrics, Series } from "../types.js" */
 /** @import { Page } from "./page.js" */
 
 const pause = 2000;
@@ -25,32 +26,31 @@ let rejectedKey;
 const seriesLine =
   /^(target_info|http_server_request_duration_seconds_count|lockservice_(?:store|idempotency|waiters)\w*)(?:\{(.*)\})? (\S+)/gm;
 
-/** @param {Page} page */
+/**
+ * The value is null if the user cannot read the metrics.
+ * @param {Page} page
+ * @returns {Reading<Metrics | null>}
+ */
 export function watchMetrics(page) {
-  /** @type {Metrics} */
-  const metrics = { series: undefined, writes: [] };
   /** @type {Map<string | undefined, Totals>} */
   const instances = new Map();
-  page.poll(pause, async () => {
-    if (metrics.series === null) return;
+  /** @type {Load<Metrics | null>} */
+  const load = async (signal, earlier) => {
     await whenAvailable();
-    const series = await scrape(page.signal);
-    if (series === undefined) return;
-    metrics.series = series;
-    const sample = series && measure(instances, series);
-    if (sample) metrics.writes = [...metrics.writes, sample].slice(-maxSamples);
-  });
-  return metrics;
+    const series = await scrape(signal);
+    return series && { series, writes: (earlier?.writes ?? []).concat(measure(instances, series) ?? []).slice(-maxSamples) };
+  };
+  return new Reading(page, load, (metrics) => (metrics ? pause : Infinity));
 }
 
 /**
- * Resolves with undefined after a transient failure, and with null if the user cannot read the metrics.
  * @param {AbortSignal} signal
- * @returns {Promise<Series[] | null | undefined>}
+ * @returns {Promise<Series[] | null>}
  */
 async function scrape(signal) {
   const key = sessionStorage.getItem(keyName);
-  if (key === rejectedKey) return undefined;
+  const failure = new UnavailableError("The metrics could not be read.");
+  if (key === rejectedKey) throw failure;
   const response = await fetch(new URL("../metrics", import.meta.url), {
     signal: timeoutSignal(requestTimeout, signal),
     headers: key ? { Authorization: `Bearer ${key}` } : {},
@@ -58,7 +58,7 @@ async function scrape(signal) {
 
   // After a 401 the other requests of the page prompt for a key.
   if (response?.status === 401) rejectedKey = key;
-  if (!response || response.status === 401 || response.status === 429 || response.status >= 500) return undefined;
+  if (!response || response.status === 401 || response.status === 429 || response.status >= 500) throw failure;
   if (!response.ok) return null;
   return [...(await response.text()).matchAll(seriesLine)].map(([, name, labels = "", value]) => ({
     name,

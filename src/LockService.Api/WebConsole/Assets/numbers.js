@@ -1,13 +1,13 @@
 // Counters and rate limits.
 
-import { pathOf } from "./api.js";
-import { ifMatch, reason } from "./change.js";
+import { ifMatch, pathOf } from "./api.js";
 import { h } from "./dom.js";
+import { force, reason } from "./fields.js";
 import { count, duration, moment, since } from "./format.js";
 import { chip, facts, meter, panel } from "./parts.js";
 import { leftOf } from "./times.js";
 
-/** @import { Api, Counter, Kind, Send, Timed } from "../types.js" */
+/** @import { Api, Counter, Kind, Send, Tagged, Timed } from "../types.js" */
 
 /** @param {string} text */
 const toInteger = (text) => (Number.isSafeInteger(Number(text)) ? Number(text) : BigInt(text));
@@ -17,6 +17,19 @@ const expiryOf = (counter) => {
   const left = leftOf({ remainingMs: counter.expiresInMs }, counter);
   return left === null ? null : duration(left);
 };
+
+/** A busy counter or rate limit changes faster than a user can confirm. */
+const evenIfChanged = force("Even if it changes before I confirm");
+
+/**
+ * @param {Record<string, string>} values
+ * @param {Tagged} expected
+ */
+const conditionOf = ({ force }, expected) => (force ? { "If-Match": "*" } : ifMatch(expected));
+
+/** @type {(path: string) => (values: Record<string, string>, send: Send, expected: Tagged) => Promise<unknown>} */
+const remove = (path) => (values, send, expected) =>
+  send("DELETE", path, { query: { reason: values.reason }, headers: conditionOf(values, expected) });
 
 /** @type {Kind<Counter>} */
 export const counters = {
@@ -50,7 +63,7 @@ export const counters = {
     {
       label: "Set…",
       title: `Set “${name}”`,
-      text: "The value is set only if the counter has not changed in the meantime.",
+      text: `Its value is ${count(counter.value)}.`,
       fields: [
         { name: "value", label: "Value", pattern: "-?[0-9]+", value: counter.value, required: true },
         {
@@ -62,21 +75,24 @@ export const counters = {
           value: ttlOf(counter),
           hint: "Leave it unchanged to keep the counter’s expiry. Empty means that the counter never expires.",
         },
+        evenIfChanged,
         reason,
       ],
       button: "Set",
-      run: (values, send) => setCounter(counter, values, send, ifMatch(counter)),
-      anyway: { button: "Set anyway", run: (values, send) => setCounter(counter, values, send, { "If-Match": "*" }) },
+      run: (values, send, expected) => setCounter(counter, values, send, conditionOf(values, expected)),
+      anyway: "Set anyway",
+      done: "Set the counter.",
     },
     {
       label: "Delete…",
       title: `Delete “${name}”?`,
       text: `Its value is ${count(counter.value)}. The next increment starts from 0.`,
-      fields: [reason],
+      fields: [evenIfChanged, reason],
       button: "Delete counter",
       danger: true,
-      run: (query, send) => send("DELETE", pathOf("counters", name), { query, headers: ifMatch(counter) }),
-      anyway: { button: "Delete anyway", run: (query, send) => send("DELETE", pathOf("counters", name), { query }) },
+      run: remove(pathOf("counters", name)),
+      anyway: "Delete anyway",
+      done: "Deleted the counter.",
     },
   ],
 };
@@ -136,12 +152,13 @@ export const rateLimits = {
     {
       label: "Reset…",
       title: `Reset “${name}”?`,
-      text: "All tokens become available immediately.",
-      fields: [reason],
+      text: `${count(rateLimit.remaining)} of ${count(rateLimit.burst)} tokens remain. All become available immediately.`,
+      fields: [evenIfChanged, reason],
       button: "Reset rate limit",
       danger: true,
-      run: (query, send) => send("DELETE", pathOf("rate-limits", name), { query, headers: ifMatch(rateLimit) }),
-      anyway: { button: "Reset anyway", run: (query, send) => send("DELETE", pathOf("rate-limits", name), { query }) },
+      run: remove(pathOf("rate-limits", name)),
+      anyway: "Reset anyway",
+      done: "Reset the rate limit.",
     },
   ],
 };

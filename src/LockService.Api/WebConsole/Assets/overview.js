@@ -1,7 +1,7 @@
 // The start page. It gives a verdict only on the service. About applications it shows facts, because it cannot know how long a job
 // should take.
 
-import { isProblem, readPage } from "./api.js";
+import { readPage } from "./api.js";
 import { backlogs } from "./backlogs.js";
 import { contention } from "./contention.js";
 import { h } from "./dom.js";
@@ -9,7 +9,8 @@ import { count, counted } from "./format.js";
 import { health } from "./health.js";
 import { limits } from "./limits.js";
 import { watchMetrics } from "./metrics.js";
-import { heading } from "./parts.js";
+import { heading, note } from "./parts.js";
+import { Reading, scanPause } from "./reading.js";
 import { traffic } from "./traffic.js";
 
 /** @import { Api, Check, FirstPage, ListReply } from "../types.js" */
@@ -20,22 +21,18 @@ const pageSize = 1000;
 /** @param {Page} page */
 export function overview(page) {
   const metrics = watchMetrics(page);
-  const queues = /** @type {FirstPage<Api["QueueReply"]>} */ (firstPage("queues", page));
-  const semaphores = /** @type {FirstPage<Api["SemaphoreReply"]>} */ (firstPage("semaphores", page));
-  const totals = { Locks: firstPage("locks", page), Counters: firstPage("counters", page), Queues: queues };
+  /** @type {FirstPage<Api["QueueReply"]>} */
+  const queues = firstPage("queues", page);
+  const [locks, counters] = [firstPage("locks", page), firstPage("counters", page)];
   const status = health(page);
   const usage = limits(metrics);
-  const waits = contention(page, semaphores);
+  const waits = contention(page, firstPage("semaphores", page));
 
   return () => [
     heading("Overview"),
     verdict([status, usage]),
     h("div", { class: "pair even" }, backlogs(queues), waits(), status.render(), traffic(metrics), usage.render()),
-    h(
-      "div",
-      { class: "totals" },
-      Object.entries(totals).map(([title, first]) => total(title, first)),
-    ),
+    h("div", { class: "totals" }, total("Locks", locks), total("Counters", counters), total("Queues", queues)),
   ];
 }
 
@@ -43,7 +40,7 @@ export function overview(page) {
 function verdict(checks) {
   const problems = checks.flatMap((check) => check.problems() ?? []);
   const unchecked = checks.filter((check) => check.problems() === null).map((check) => check.subject);
-  const note = unchecked.length > 0 && h("p", { class: "about" }, `Not checked: ${unchecked.join(", ")}.`);
+  const gaps = unchecked.length > 0 && note(`Not checked: ${unchecked.join(", ")}.`);
   if (problems.length > 0) {
     return h(
       "section",
@@ -54,50 +51,40 @@ function verdict(checks) {
         null,
         problems.map((problem) => h("li", null, problem)),
       ),
-      note,
+      gaps,
     );
   }
 
   if (checks.some((check) => check.problems() === undefined)) return h("section", { class: "verdict" }, h("h2", null, "Checking…"));
-  if (unchecked.includes("health")) return h("section", { class: "verdict" }, h("h2", null, "The service's health is unknown"), note);
-  return h("section", { class: "verdict good" }, h("h2", null, "The service is healthy"), note);
+  if (unchecked.includes("health")) return h("section", { class: "verdict" }, h("h2", null, "The service's health is unknown"), gaps);
+  return h("section", { class: "verdict good" }, h("h2", null, "The service is healthy"), gaps);
 }
 
 /**
  * Polls the first page of a list. A long page is read less often: a full one once a minute.
+ * @template Item
  * @param {string} path
  * @param {Page} page
  */
-function firstPage(path, page) {
-  /** @type {FirstPage<unknown>} */
-  const first = { path, items: undefined, isPartial: false };
-  let dueAt = 0;
-  page.poll(5000, async () => {
-    if (performance.now() < dueAt) return;
-    try {
-      const { items, next } = /** @type {ListReply<unknown>} */ (await readPage(path, { limit: pageSize }, page.signal));
-      first.items = items;
-      first.isPartial = Boolean(next);
-      dueAt = performance.now() + (60_000 * items.length) / pageSize;
-    } catch (e) {
-      // The user may be permitted to read only some kinds.
-      if (!isProblem(e, 403)) throw e;
-      first.items = null;
-      dueAt = Infinity;
-    }
-  });
-  return first;
-}
+const firstPage = (path, page) =>
+  new Reading(
+    page,
+    async (signal) => /** @type {Required<ListReply<Item>>} */ (await readPage(path, { limit: pageSize }, signal)),
+    ({ items }) => scanPause(items.length),
+  );
 
 /**
  * The number of resources of one kind. The API has no count, so it stops at the size of a page.
+ * @template Item
  * @param {string} title
- * @param {FirstPage<unknown>} first
+ * @param {FirstPage<Item>} first
  */
-const total = (title, { path, items, isPartial }) =>
+const total = (title, first) =>
   h(
-    "a",
-    { class: "panel", href: `#/${path}` },
-    h("h2", null, title),
-    h("p", { class: "figure" }, items ? `${count(items.length)}${isPartial ? "+" : ""}` : "–"),
+    "section",
+    { class: "panel" },
+    h("h2", null, h("a", { href: `#/${title.toLowerCase()}` }, title)),
+    first.show(({ items, unreadable, next }) =>
+      h("p", { class: "figure" }, `${count(items.length + unreadable.length)}${next ? "+" : ""}`),
+    ),
   );

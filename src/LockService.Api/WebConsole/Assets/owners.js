@@ -1,10 +1,10 @@
 // All owners, and the resources that one owner holds or waits for.
 
 import { ClientScan } from "./clients.js";
-import { h, valuesOf } from "./dom.js";
+import { h } from "./dom.js";
 import { count, counted } from "./format.js";
-import { chip, empty, heading, link, loading, log, panel, truncated } from "./parts.js";
-import { isDue, scanAge } from "./scans.js";
+import { addressOf, chip, empty, heading, link, log, note, panel, searchField, truncated } from "./parts.js";
+import { Reading, scanPause } from "./reading.js";
 
 /** @import { EventAt } from "../types.js" */
 /** @import { Entry } from "./clients.js" */
@@ -21,110 +21,66 @@ export function ownersView(page) {
   const text = owner || (page.query.get("text") ?? "");
   /** @param {string} name */
   const matches = (name) => (owner ? name === owner : name.toLowerCase().includes(text.toLowerCase()));
-  /** @type {ClientScan | null} */
-  let shown = null;
-  /** @type {Entry[] | [string, Entry[]][]} */
-  let rows = [];
-  let isLoading = false;
-  page.poll(5000, poll);
+  /** @type {Reading<ClientScan>} */
+  const reading = new Reading(
+    page,
+    (signal, _, progress) => new ClientScan(text ? matches : null, signal).run(progress),
+    // Repeating a forbidden request would fire the alert on rejected requests.
+    (scan) => (scan.isDenied ? Infinity : scanPause(scan.seen)),
+  );
 
   return () => [
     heading("Owners", h("span", { class: "count", role: "status" }, total())),
-    h(
-      "p",
-      { class: "about" },
-      "The clients that hold or wait for a resource. Select an owner, or search for part of a name, to see its resources.",
-    ),
-    h(
-      "form",
-      { class: "tools", key: `search ${text}`, onsubmit: submit },
-      h("input", {
-        type: "search",
-        id: "search",
-        name: "text",
-        "aria-label": "Owner",
-        placeholder: "Owner",
-        value: text,
-        spellcheck: "false",
-        autocapitalize: "off",
-        autocomplete: "off",
-      }),
-      h("button", { class: "main" }, "Search"),
-    ),
-    scanAge(isFirstScan() ? null : shown, () => page.run(scan, poll)),
-    panel(
-      text ? "Resources" : "All owners",
-      content(),
-      gaps().map((gap) => h("p", { class: "about" }, gap)),
-    ),
+    note("The clients of locks, semaphores, elections and groups, and those that hold messages. Leases of “once” values are not covered."),
+    h("form", { class: "tools", onsubmit: submit }, h("input", searchField("Owner", text)), h("button", { class: "main" }, "Search")),
+    reading.show(results, true),
   ];
 
-  function isFirstScan() {
-    return isLoading && shown?.endedAt == null;
+  /** @param {ClientScan} scan */
+  function sizeOf({ entries }) {
+    return text ? entries.length : new Set(entries.map((entry) => entry.owner)).size;
   }
 
   function total() {
-    return isFirstScan() ? "Loading…" : `${count(rows.length)}${shown?.lacksResources ? "+" : ""}`;
+    if (!reading.value || !reading.isComplete) return reading.error ? "" : "Loading…";
+    return `${count(sizeOf(reading.value))}${reading.value.gaps.size > 0 ? "+" : ""}`;
   }
 
-  function gaps() {
-    if (!shown) return [];
-    return [
-      (shown.lacksResources || rows.length > maxRows) && "This list is incomplete. Search to narrow it down.",
-      shown.lacksClients && "Of a resource with more than 100 holders or waiters, some may be missing.",
-      shown.forbidden.length > 0 && `You are not permitted to read ${shown.forbidden.join(", ")}.`,
-    ].filter(Boolean);
+  /** @param {ClientScan} scan */
+  function results(scan) {
+    const rows = text
+      ? scan.entries.slice(0, maxRows).map(resourceRow)
+      : [...Map.groupBy(scan.entries, (entry) => entry.owner)]
+          .sort(([a], [b]) => (a < b ? -1 : 1))
+          .slice(0, maxRows)
+          .map(ownerRow);
+    return panel(
+      text ? `Resources of ${owner ? "" : "owners that contain "}“${text}”` : "All owners",
+      [...scan.gaps].map((gap) => note(gap)),
+      sizeOf(scan) > maxRows && note(`Only the first ${maxRows} are shown. Search to narrow the list down.`),
+      rows.length > 0 ? log("Results", rows) : empty(nothing(scan)),
+    );
   }
 
-  function content() {
-    if (rows.length > 0)
-      return log(
-        "Results",
-        rows.slice(0, maxRows).map((row) => (Array.isArray(row) ? ownerRow(row) : resourceRow(row))),
-      );
-    if (shown?.endedAt == null) return isLoading && loading();
-    if (owner) return empty(`“${owner}” holds nothing and waits for nothing.`);
-    return empty(text ? `No owner matches “${text}”.` : "No client holds or waits for a resource.");
-  }
-
-  /** @param {EventAt<HTMLFormElement>} event */
-  function submit(event) {
-    event.preventDefault();
-    location.hash = addressOf("text", valuesOf(event.currentTarget).text.trim());
-  }
-
-  /** A scan that got a 403 is not repeated automatically, because that would fire the alert on rejected requests. */
-  async function poll() {
-    if (!shown || (isDue(shown) && shown.forbidden.length === 0)) await scan();
-  }
-
-  /** The first scan shows its results as they arrive. A later one replaces them only once it is complete. */
-  async function scan() {
-    if (isLoading) return;
-    const next = new ClientScan(text ? matches : null, page.signal);
-    shown ??= next;
-    isLoading = true;
-    try {
-      await next.run(() => shown?.endedAt == null && display(next));
-      display(next);
-    } finally {
-      isLoading = false;
-    }
-  }
-
-  /** @param {ClientScan} found */
-  function display(found) {
-    shown = found;
-    rows = text ? found.entries : [...Map.groupBy(found.entries, (entry) => entry.owner)].sort(([a], [b]) => (a < b ? -1 : 1));
-    page.changed();
+  /** @param {ClientScan} scan */
+  function nothing(scan) {
+    if (scan.gaps.size > 0) return "Nothing was found in the part that could be read.";
+    if (owner) return `“${owner}” has no lock, permit, leadership, membership or message, and waits for no lock, permit or leadership.`;
+    return text ? `No owner matches “${text}”.` : "No client holds or waits for one of these resources.";
   }
 }
 
+/** @param {EventAt<HTMLFormElement>} event */
+function submit(event) {
+  event.preventDefault();
+  location.hash = addressOf("owners", { text: event.currentTarget.querySelector("input")?.value.trim() ?? "" });
+}
+
 /**
- * @param {"owner" | "text"} parameter
- * @param {string} value
+ * @param {string} owner
+ * @param {string} style
  */
-const addressOf = (parameter, value) => `#/owners${value ? `?${new URLSearchParams({ [parameter]: value })}` : ""}`;
+const ownerLink = (owner, style) => h("a", { href: addressOf("owners", { owner }), class: style }, truncated(owner));
 
 /** @param {Entry} entry */
 const resourceRow = ({ kind, name, owner, role }) =>
@@ -132,8 +88,8 @@ const resourceRow = ({ kind, name, owner, role }) =>
     "li",
     { key: `${kind} ${name}` },
     chip(kind),
-    link(kind, name),
-    h("span", { class: "who" }, truncated(owner)),
+    link(kind, name, { state: kind === "queues" ? "leased" : "" }),
+    ownerLink(owner, "who"),
     h("span", { class: "dim" }, role),
   );
 
@@ -142,7 +98,7 @@ const ownerRow = ([owner, entries]) =>
   h(
     "li",
     { key: owner },
-    h("a", { href: addressOf("owner", owner), class: "name" }, truncated(owner)),
+    ownerLink(owner, "name"),
     h(
       "span",
       { class: "dim" },

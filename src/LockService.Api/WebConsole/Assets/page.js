@@ -1,100 +1,66 @@
-// The lifetime of an open view: rendering, polling, error display and cancellation.
+// The lifetime of an open view or drawer: rendering and cancellation.
 
-import { isProblem, messageOf, ProblemError } from "./api.js";
-import { whenVisible } from "./connection.js";
-import { byId, h, show } from "./dom.js";
+import { show } from "./dom.js";
+import { addressOf } from "./parts.js";
+import { linkedController } from "./signals.js";
 
 /** @import { Child } from "../types.js" */
 
-const root = byId("main");
-
 export class Page {
-  #closed = new AbortController();
+  #closed;
   /** @type {(() => Child) | null} */
   #render = null;
   #frame = 0;
-
-  /**
-   * Errors by the task that failed.
-   * @type {Map<unknown, unknown>}
-   */
-  #problems = new Map();
 
   /** The scroll position to restore when the view opens. */
   top = 0;
 
   /**
-   * @param {string} title
-   * @param {URLSearchParams} query
+   * @param {Element} root
+   * @param {Page} [parent] Closing the parent closes this page too.
    */
-  constructor(title, query) {
-    this.query = query;
-    document.title = title ? `${title} · LockService` : "LockService";
+  constructor(root, parent) {
+    this.root = root;
+    this.#closed = linkedController(parent?.signal);
+    // A field that was patched instead would keep what the user typed in the previous view.
+    root.replaceChildren();
   }
 
-  /** Aborted when the view is closed. */
+  /** Aborted when the page is closed. */
   get signal() {
     return this.#closed.signal;
   }
 
+  /** The parameters in the view's address. */
+  get query() {
+    return new URLSearchParams(location.hash.replace(/^[^?]*/, ""));
+  }
+
+  /** @param {Record<string, string>} values Stored in the address, so that it can be shared. */
+  setQuery(values) {
+    history.replaceState(null, "", addressOf(location.hash.slice(2).split("?")[0], values));
+  }
+
   /**
-   * Renders now, and again after every call to `changed`.
+   * Renders now, every second, and after every call to `changed`.
    * @param {() => Child} render
    */
   open(render) {
+    const timer = setInterval(() => (this.signal.aborted ? clearInterval(timer) : this.changed()), 1000);
     this.#render = render;
     this.#draw();
   }
 
   close() {
     this.#closed.abort();
-    cancelAnimationFrame(this.#frame);
   }
 
   changed() {
-    if (this.#frame || this.signal.aborted) return;
-    this.#frame = requestAnimationFrame(() => this.#draw());
-  }
-
-  /**
-   * Runs a task now and then at an interval, pausing while the tab is hidden. A 403 ends the polling, which would otherwise fire the
-   * alert on rejected requests.
-   * @param {number} interval
-   * @param {() => unknown} work
-   */
-  async poll(interval, work) {
-    while ((await this.run(work)) && !isProblem(this.#problems.get(work), 403)) {
-      await new Promise((resolve) => setTimeout(resolve, interval));
-      await whenVisible();
-    }
-  }
-
-  /**
-   * Runs a task, and displays its error until the same task succeeds. Resolves with false if the view has been closed.
-   * @param {() => unknown} work
-   * @param {unknown} name
-   */
-  async run(work, name = work) {
-    try {
-      await work();
-      this.#problems.delete(name);
-    } catch (e) {
-      if (this.signal.aborted) return false;
-      this.#problems.set(name, e);
-      if (!(e instanceof ProblemError)) console.error(e);
-    }
-
-    this.changed();
-    return !this.signal.aborted;
+    this.#frame ||= requestAnimationFrame(() => this.#draw());
   }
 
   #draw() {
     this.#frame = 0;
-    if (this.signal.aborted) return;
-    show(
-      root,
-      [...new Set([...this.#problems.values()].map(messageOf))].map((problem) => h("p", { class: "problem", role: "alert" }, problem)),
-      this.#render?.(),
-    );
+    if (!this.signal.aborted) show(this.root, this.#render?.());
   }
 }

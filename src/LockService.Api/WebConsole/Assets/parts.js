@@ -1,9 +1,9 @@
 // Small components that several views use.
 
 import { h } from "./dom.js";
-import { line } from "./format.js";
+import { counted, line } from "./format.js";
 
-/** @import { Child, Tone } from "../types.js" */
+/** @import { Child, ListReply, Properties, Tone } from "../types.js" */
 
 /**
  * @param {Child} title
@@ -16,6 +16,47 @@ export const heading = (title, ...beside) => h("header", { class: "heading" }, h
  * @param {Child[]} content
  */
 export const panel = (title, ...content) => h("section", { class: "panel", key: title }, h("h2", null, title), content);
+
+/**
+ * @param {Child} text
+ * @param {(event: MouseEvent) => void} onclick
+ * @param {Properties<HTMLButtonElement>} [properties]
+ */
+export const button = (text, onclick, properties) => h("button", { type: "button", onclick, ...properties }, text);
+
+/**
+ * A remark on the content next to it, such as what that content leaves out.
+ * @param {Child[]} text
+ */
+export const note = (...text) => h("p", { class: "about" }, text);
+
+/**
+ * Says which resources a summary of a list's first page leaves out, if any.
+ * @param {Required<ListReply<unknown>>} list
+ * @param {string} noun
+ */
+export const omissions = ({ items, unreadable, next }, noun) =>
+  (next !== null || unreadable.length > 0) &&
+  note(
+    next !== null && `Only the first ${counted(items.length, noun)} are included. `,
+    unreadable.length > 0 && `${counted(unreadable.length, noun)} could not be read.`,
+  );
+
+/**
+ * The attributes of a search field.
+ * @param {string} label
+ * @param {string} value
+ */
+export const searchField = (label, value) => ({
+  type: "search",
+  id: "search",
+  "aria-label": label,
+  placeholder: label,
+  value,
+  spellcheck: "false",
+  autocapitalize: "off",
+  autocomplete: "off",
+});
 
 export const loading = () => h("p", { class: "empty", role: "status" }, "Loading…");
 
@@ -52,11 +93,21 @@ export const facts = (values) =>
   );
 
 /**
+ * Clients' data of any length. If it is long, only two lines are visible until the user opens it (see `.excerpt` in parts.css).
+ * @param {Child[]} content
+ */
+export function excerpt(...content) {
+  const all = h("span", null, content);
+  const isLong = all.textContent.length > 160 || all.textContent.split("\n").length > 2;
+  return isLong ? h("details", { class: "excerpt" }, h("summary", null, all)) : all;
+}
+
+/**
  * Client-supplied metadata as `name=value` tags.
  * @param {object | undefined} values
  */
 export const metadata = (values) =>
-  Object.entries(values ?? {}).map(([name, value]) => h("span", { class: "tag" }, `${name}=${line(value)}`));
+  excerpt(Object.entries(values ?? {}).map(([name, value]) => [h("span", { class: "tag" }, `${name}=${line(value)}`), " "]));
 
 /**
  * A stacked bar. Each part is `[amount, tone]`.
@@ -82,9 +133,7 @@ export const tabs = (texts, pressed, choose) =>
   h(
     "div",
     { class: "tabs" },
-    Object.entries(texts).map(([value, text]) =>
-      h("button", { type: "button", "aria-pressed": String(value === pressed), onclick: () => choose(value) }, text),
-    ),
+    Object.entries(texts).map(([value, text]) => button(text, () => choose(value), { "aria-pressed": String(value === pressed) })),
   );
 
 /** The number of characters that stay visible at the end of a truncated name. */
@@ -111,7 +160,19 @@ export function truncated(name) {
 }
 
 /**
+ * The address of a view. Empty parameters are omitted.
+ * @param {string} path
+ * @param {Record<string, string>} values
+ */
+export function addressOf(path, values = {}) {
+  const query = new URLSearchParams(Object.entries(values).filter(([, value]) => value));
+  return `#/${path}${query.size ? `?${query}` : ""}`;
+}
+
+/**
  * @param {string} kind
  * @param {string} name
+ * @param {Record<string, string>} [query]
  */
-export const link = (kind, name) => h("a", { href: `#/${kind}/${encodeURIComponent(name)}`, class: "name" }, truncated(name));
+export const link = (kind, name, query) =>
+  h("a", { href: addressOf(`${kind}/${encodeURIComponent(name)}`, query), class: "name" }, truncated(name));

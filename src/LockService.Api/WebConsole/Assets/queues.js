@@ -1,8 +1,9 @@
 // Queues: message counts, settings and actions.
 
-import { pathOf } from "./api.js";
-import { ifMatch, reason, required } from "./change.js";
+import { ifMatch, pathOf } from "./api.js";
+import { tally } from "./change.js";
 import { h } from "./dom.js";
+import { reason } from "./fields.js";
 import { about, count, counted, duration, roughly } from "./format.js";
 import { messages } from "./messages.js";
 import { chip, facts, meter, panel } from "./parts.js";
@@ -101,6 +102,7 @@ export const queues = {
       fields: [reason],
       button: queue.paused ? "Resume queue" : "Pause queue",
       run: (query, send) => send("POST", `${pathOf("queues", name)}/${queue.paused ? "resume" : "pause"}`, { query }),
+      done: `${queue.paused ? "Resumed" : "Paused"} the queue.`,
     },
     queue.deadLettered > 0 && {
       label: "Redrive…",
@@ -108,7 +110,10 @@ export const queues = {
       text: "Each is delivered again with its delivery count reset. Fix the cause of the failures first. Later dead letters are not affected.",
       fields: [reason],
       button: "Redrive",
-      run: (query, send) => send("POST", `${pathOf("queues", name)}/redrive`, { query, body: { asOf: required(queue.asOf) } }),
+      run: async (query, send) => {
+        const { body } = await send("POST", `${pathOf("queues", name)}/redrive`, { query, body: { asOf: queue.asOf } });
+        return tally("Redrove", /** @type {Api["RedriveReply"]} */ (body).redriven, queue.deadLettered);
+      },
     },
     {
       label: "Settings…",
@@ -135,21 +140,28 @@ export const queues = {
         {
           name: "onDeadLetter",
           label: "After a dead letter",
-          options: { continue: "Continue its group", stop: "Block its group" },
+          options: [
+            ["continue", "Continue its group"],
+            ["stop", "Block its group"],
+          ],
           value: queue.settings.onDeadLetter,
         },
         {
           name: "deduplicate",
           label: "Deduplicate",
-          options: { window: "Within the window", "until-acked": "Until acknowledged" },
+          options: [
+            ["window", "Within the window"],
+            ["until-acked", "Until acknowledged"],
+          ],
           value: queue.settings.deduplicate,
         },
         number("deduplicationWindowMs", "Deduplication window (ms)", 1000, 3_600_000, queue.settings.deduplicationWindowMs),
         reason,
       ],
       button: "Save",
-      run: (values, send) => saveSettings(queue, values, send, queue),
-      anyway: { button: "Save anyway", run: (values, send, current) => saveSettings(queue, values, send, current) },
+      run: (values, send, expected) => saveSettings(queue, values, send, expected),
+      anyway: "Save anyway",
+      done: "Saved the settings.",
     },
   ],
 };

@@ -1,13 +1,14 @@
 // The detail view of one resource: its state and live events.
 
-import { etagOf, pathOf, readResponse } from "./api.js";
-import { change } from "./change.js";
+import { etagOf, orNull, pathOf, readResponse } from "./api.js";
+import { actionButtons } from "./change.js";
 import { h } from "./dom.js";
 import { moment } from "./format.js";
-import { chip, empty, heading, loading, log, panel, previewChip, truncated } from "./parts.js";
+import { chip, empty, heading, log, note, panel, previewChip, truncated } from "./parts.js";
+import { Reading } from "./reading.js";
 import { follow } from "./stream.js";
 
-/** @import { Action, EventData, Kind, Loaded, Named, Subject, Tone } from "../types.js" */
+/** @import { EventData, Kind, Loaded, Named, Subject, Tone } from "../types.js" */
 /** @import { Page } from "./page.js" */
 
 const maxEvents = 100;
@@ -18,8 +19,7 @@ const pauses = { followed: 10_000, others: 2000 };
 /**
  * @template {Named} Item
  * @template {object} State
- * @template Watched
- * @param {Kind<Item, State, Watched>} kind
+ * @param {Kind<Item, State>} kind
  * @param {string} name
  * @param {Page} page
  */
@@ -27,15 +27,21 @@ export function resource(kind, name, page) {
   const path = pathOf(kind.path, name);
   /** @type {{ type: string, who: string, at: Date, times: number, id: symbol }[]} */
   const events = [];
-  /** @type {Loaded<State> | null | undefined} */
-  let state;
   let live = "";
+  let hasResynced = false;
   let isDue = false;
-  const watched = /** @type {Watched} */ (kind.watch?.(page));
+  const waits = kind.watch?.(page);
+  const reading = new Reading(page, read, kind.events ? pauses.followed : pauses.others);
   /** @type {Subject<Loaded<State>>} */
-  const subject = { noun: kind.singular, read: load, render: kind.show };
-  const more = kind.more?.(name, page, subject);
-  page.poll(kind.events ? pauses.followed : pauses.others, load);
+  const subject = {
+    noun: kind.singular,
+    page,
+    read,
+    render: kind.show,
+    status: (state) => kind.status(state, waits?.current),
+    changed: () => reading.refresh(),
+  };
+  const more = kind.more?.(name, subject);
   if (kind.events) follow(kind.events(name), page.signal, onEvent, onState);
 
   return () => [
@@ -46,24 +52,22 @@ export function resource(kind, name, page) {
         h("span", { class: "title" }, truncated(name)),
       ],
       kind.isPreview && previewChip(),
-      state && kind.status(state, watched).map(([text, tone]) => chip(text, tone)),
-      h("div", { class: "actions" }, state && kind.actions(state, name).map((offered) => offered && action(offered))),
+      reading.current && subject.status(reading.current).map((label) => chip(...label)),
+      h(
+        "div",
+        { class: "actions", key: "actions" },
+        reading.value && actionButtons(subject, reading.value, (state) => kind.actions(state, name)),
+      ),
     ),
-    content(),
-    kind.events && panel("Events", h("p", { class: "about" }, liveness()), eventLog()),
+    reading.show((state) => (state ? [kind.show(state), more?.(state)] : empty(`The ${kind.singular} “${name}” does not exist.`))),
+    kind.events && panel("Events", note(liveness()), eventLog()),
   ];
 
-  function content() {
-    if (state === undefined) return loading();
-    if (state === null) return empty(`The ${kind.singular} “${name}” does not exist.`);
-    return [kind.show(state), more?.(state)];
-  }
-
-  async function load() {
-    const response = await (kind.load?.(name, page.signal) ?? readResponse(path, { signal: page.signal }));
-    state = response && { .../** @type {State} */ (response.body), etag: etagOf(response.headers), readAt: performance.now() };
-    page.changed();
-    return state;
+  /** @param {AbortSignal} signal */
+  async function read(signal) {
+    /** @type {{ body: unknown, headers: Headers } | null} */
+    const response = await (kind.load ? orNull(kind.load(name, signal)) : orNull(readResponse(path, { signal })));
+    return response && { .../** @type {State} */ (response.body), etag: etagOf(response.headers), readAt: performance.now() };
   }
 
   /**
@@ -78,13 +82,15 @@ export function resource(kind, name, page) {
       return;
     }
 
-    if (type !== "resync") note(type, data);
+    if (type !== "resync") record(type, data);
+    else if (hasResynced) record("events may be missing", {});
+    hasResynced = true;
     page.changed();
     if (isDue) return;
     isDue = true;
     await new Promise((resolve) => setTimeout(resolve, 250));
     isDue = false;
-    page.run(load);
+    reading.refresh();
   }
 
   /**
@@ -92,7 +98,7 @@ export function resource(kind, name, page) {
    * @param {string} type
    * @param {EventData} data
    */
-  function note(type, data) {
+  function record(type, data) {
     const who = data.owner ?? data.candidate ?? data.member ?? data.modifiedBy ?? data.messageId ?? "";
     const same = events[0]?.type === type && events[0].who === who ? events.shift() : null;
     events.unshift({ type, who, at: new Date(), times: (same?.times ?? 0) + 1, id: same?.id ?? Symbol(type) });
@@ -106,13 +112,17 @@ export function resource(kind, name, page) {
   }
 
   function liveness() {
-    if (live === "live") return [h("span", { class: "live", "aria-hidden": "true" }), "Live events since this page was opened."];
+    if (live === "live")
+      return [
+        h("span", { class: "live", "aria-hidden": "true" }),
+        `Live events since this page was opened, up to the latest ${maxEvents}.`,
+      ];
     return live === "disconnected" ? "Disconnected. Reconnecting…" : live || "Connecting…";
   }
 
   function eventLog() {
     return events.length === 0
-      ? empty("No events yet.")
+      ? live === "live" && empty("No events yet.")
       : log(
           "Events",
           events.map((event) =>
@@ -126,22 +136,6 @@ export function resource(kind, name, page) {
             ),
           ),
         );
-  }
-
-  /** @param {Action<Loaded<State>>} offered */
-  function action(offered) {
-    return h(
-      "button",
-      {
-        type: "button",
-        key: offered.label,
-        class: offered.danger ? "danger quiet" : "",
-        onclick: async () => {
-          if (await change(offered, subject)) page.run(load);
-        },
-      },
-      offered.label,
-    );
   }
 }
 

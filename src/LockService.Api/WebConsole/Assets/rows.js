@@ -1,145 +1,78 @@
-// The loaded items of a list. The API returns them sorted by name, in pages.
+// The loaded rows of a list. The API returns resources and folders together, sorted by name and in pages, so both are rows.
 
-import { ProblemError, readPage } from "./api.js";
+import { pages, readPage } from "./api.js";
 
-/** @import { ListReply, Named, Scan, Timed } from "../types.js" */
+/** @import { ListReply, Named, Query, Row, Rows } from "../types.js" */
 
 const pageSize = 200;
 
-/** The number of items kept when a list is sorted by something other than name. */
+/** The number of rows kept when a list is sorted by something other than name. */
 const maxSorted = 500;
 
-/** @param {Named} item */
-export const nameOf = (item) => ("name" in item ? item.name : item.key);
+/**
+ * Names are sorted by their bytes in UTF-8, but JavaScript compares UTF-16 units, which puts emoji before the characters from U+E000 on.
+ * @param {string} name
+ */
+const rankOf = (name) => name.replace(/[\uE000-\uFFFF]/g, "\uD7FF$&");
 
-/** @template {Named} Item */
-export class Rows {
-  /** @type {Timed<Item>[]} */
-  items = [];
+/**
+ * @template {Named} Item
+ * @param {ListReply<Item>} page
+ * @returns {Row<Item>[]}
+ */
+function rowsOf({ items, prefixes, unreadable }) {
+  const readAt = performance.now();
+  return [
+    ...items.map((item) => ({ name: "name" in item ? item.name : item.key, readAt, item: { ...item, readAt } })),
+    ...(prefixes ?? []).map((name) => ({ name, readAt, isFolder: true })),
+    ...(unreadable ?? []).map(({ name, error }) => ({ name, readAt, error })),
+  ].sort((a, b) => (rankOf(a.name) < rankOf(b.name) ? -1 : 1));
+}
 
-  /**
-   * The common prefixes below the current level, when the list is shown like a folder.
-   * @type {Set<string>}
-   */
-  prefixes = new Set();
+/**
+ * Reads the rows from index `first` up to `last` again, or the next page if `last` has reached the end of the loaded rows.
+ * @template {Named} Item
+ * @param {string} path
+ * @param {Query} query
+ * @param {[first: number, last: number]} range
+ * @param {AbortSignal} signal
+ * @param {Rows<Item>} rows
+ * @returns {Promise<Rows<Item>>}
+ */
+export async function readRange(path, query, [first, last], signal, { all, next } = { all: [], next: "", seen: 0 }) {
+  const isMore = next !== null && last >= all.length;
+  const before = isMore ? all : all.slice(0, first);
+  const after = isMore ? next : (before.at(-1)?.name ?? "");
+  const limit = isMore ? pageSize : Math.min(last - before.length, 1000);
+  const page = /** @type {ListReply<Item>} */ (await readPage(path, { ...query, after, limit }, signal));
+  const end = page.next;
+  const behind = end === null ? [] : all.filter((row) => rankOf(row.name) > rankOf(end));
+  const rows = [...before, ...rowsOf(page).filter((row) => rankOf(row.name) > rankOf(after)), ...behind];
+  return { all: rows, next: behind.length > 0 ? next : end, seen: rows.length };
+}
 
-  /**
-   * The errors of the resources whose stored data cannot be read, by name.
-   * @type {Map<string, string>}
-   */
-  unreadable = new Map();
-
-  /**
-   * The progress of `sort`; null in a list that is in name order.
-   * @type {Scan | null}
-   */
-  scan = null;
-
-  /**
-   * The cursor of the next page; null at the end of the list.
-   * @type {string | null}
-   */
-  next = "";
-
-  #turn = Promise.resolve();
-
-  /**
-   * The signal cancels requests. A view that reuses the list replaces it with its own.
-   * @param {string} path
-   * @param {string} prefix
-   * @param {boolean} isOneLevel
-   * @param {AbortSignal} signal
-   */
-  constructor(path, prefix, isOneLevel, signal) {
-    this.path = path;
-    this.prefix = prefix;
-    this.delimiter = isOneLevel ? "/" : null;
-    this.signal = signal;
+/**
+ * Scans the whole list, and keeps the rows with the highest values. Folders have no value, and come last.
+ * @template {Named} Item
+ * @param {string} path
+ * @param {Query} query
+ * @param {(item: Item) => number} valueOf
+ * @param {AbortSignal} signal
+ * @param {(rows: Rows<Item>) => void} progress
+ */
+export async function readSorted(path, query, valueOf, signal, progress) {
+  const rank = (/** @type {Row<Item>} */ { item, isFolder }) => (item ? valueOf(item) : Number.MAX_VALUE * (isFolder ? -1 : 1));
+  /** @type {Rows<Item>} */
+  let rows = { all: [], next: null, seen: 0 };
+  for await (const page of pages(path, { ...query, limit: 1000 }, signal)) {
+    const found = rowsOf(/** @type {ListReply<Item>} */ (page));
+    rows = {
+      all: [...rows.all, ...found].sort((a, b) => rank(b) - rank(a)).slice(0, maxSorted),
+      next: null,
+      seen: rows.seen + found.length,
+    };
+    if (rows.seen > 0) progress(rows);
   }
 
-  get isComplete() {
-    return this.next === null;
-  }
-
-  /** Reads the next page. */
-  more() {
-    return this.#serialize(async () => {
-      const page = await this.#get(this.next, pageSize);
-      this.items.push(...page.items);
-      this.next = page.next;
-    });
-  }
-
-  /**
-   * Reloads the items from index `first` up to `last`.
-   * @param {number} first
-   * @param {number} last
-   */
-  refresh(first, last) {
-    return this.#serialize(async () => {
-      const from = Math.min(first, this.items.length);
-      const page = await this.#get(from > 0 ? nameOf(this.items[from - 1]) : "", Math.min(Math.max(last - from, 1), pageSize));
-      const { next } = page;
-      const behind = next === null ? -1 : this.items.findIndex((item) => nameOf(item) > next);
-      if (behind < 0) this.next = next;
-      this.items.splice(from, (behind < 0 ? this.items.length : behind) - from, ...page.items);
-    });
-  }
-
-  /**
-   * Scans the whole list and keeps the items with the highest values. Stops early when `isWanted` returns false.
-   * @param {(item: Item) => number} valueOf
-   * @param {() => void} onProgress
-   * @param {() => boolean} isWanted
-   */
-  async sort(valueOf, onProgress, isWanted) {
-    /** @type {Scan} */
-    const scan = { seen: 0, startedAt: Date.now(), endedAt: null };
-    this.scan = scan;
-    // Pages in name order must never be appended, even if the scan fails.
-    this.next = null;
-    /** @type {string | null} */
-    let after = "";
-    do {
-      const page = await this.#get(after, 1000);
-      scan.seen += page.items.length;
-      after = page.next;
-      this.items = [...this.items, ...page.items].sort((a, b) => valueOf(b) - valueOf(a)).slice(0, maxSorted);
-      onProgress();
-    } while (after !== null && isWanted());
-    if (after === null) scan.endedAt = Date.now();
-  }
-
-  /**
-   * @param {string | null} after
-   * @param {number} limit
-   */
-  async #get(after, limit) {
-    const query = { prefix: this.prefix, delimiter: this.delimiter, after, limit };
-    const page = /** @type {ListReply<Timed<Item>> | null} */ (await readPage(this.path, query, this.signal));
-    if (!page) throw new ProblemError(404, { detail: `GET /v1/${this.path} returned 404. The feature may be disabled.` }, new Headers());
-    for (const names of [this.prefixes, this.unreadable]) {
-      for (const name of names.keys()) {
-        const isInPage = name > (after ?? "") && (page.next === null || name <= page.next);
-        if (isInPage) names.delete(name);
-      }
-    }
-
-    page.prefixes?.forEach((prefix) => this.prefixes.add(prefix));
-    page.unreadable?.forEach(({ name, error }) => this.unreadable.set(name, error));
-    page.items.forEach((item) => {
-      item.readAt = performance.now();
-    });
-    return page;
-  }
-
-  /**
-   * Runs loads one at a time, because each starts from the result of the previous one.
-   * @param {() => Promise<void>} work
-   */
-  #serialize(work) {
-    const turn = this.#turn.then(work);
-    this.#turn = turn.catch(() => {});
-    return turn;
-  }
+  return rows;
 }

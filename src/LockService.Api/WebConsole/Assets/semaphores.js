@@ -1,13 +1,13 @@
 // Semaphores: permits, holders and waiters.
 
 import { pathOf } from "./api.js";
-import { reason } from "./change.js";
-import { count, counted } from "./format.js";
+import { force, reason } from "./fields.js";
+import { count, counted, moment } from "./format.js";
 import { line, waiting } from "./locks.js";
-import { empty, facts, meter, panel } from "./parts.js";
-import { holds, lanes, waits } from "./timeline.js";
+import { facts, meter, panel } from "./parts.js";
+import { holderCountOf, holdersAndWaiters } from "./timeline.js";
 
-/** @import { Api, Kind, Send, Tagged } from "../types.js" */
+/** @import { Api, Kind, Tagged } from "../types.js" */
 
 /** @param {Api["SemaphoreReply"]} semaphore */
 const usedOf = (semaphore) => semaphore.limit - semaphore.available;
@@ -20,16 +20,10 @@ const usedOf = (semaphore) => semaphore.limit - semaphore.available;
 const ifSameLimit = ({ etag }) => (etag === null ? { "If-None-Match": "*" } : { "If-Match": etag });
 
 /**
- * The holders' names by fencing token. Holders that got their permits together share a token, and can only be revoked together.
+ * Whether the service has listed all holders.
  * @param {Api["SemaphoreReply"]} semaphore
  */
-const holdersByToken = ({ holders }) =>
-  Object.fromEntries(
-    [...Map.groupBy(holders, (holder) => holder.fencingToken)].map(([token, same]) => [
-      token,
-      `${same.map((holder) => holder.owner).join(" and ")} (fencing token ${token})`,
-    ]),
-  );
+const isListed = (semaphore) => semaphore.holders.length === holderCountOf(semaphore);
 
 /** @type {Kind<Api["SemaphoreReply"]>} */
 export const semaphores = {
@@ -47,7 +41,7 @@ export const semaphores = {
   row: (semaphore) => [
     meter(semaphore.limit, [usedOf(semaphore), "used"]),
     `${count(usedOf(semaphore))} of ${count(semaphore.limit)}`,
-    count(semaphore.holders.length),
+    count(holderCountOf(semaphore)),
     waiting(semaphore.queueLength),
   ],
 
@@ -71,70 +65,69 @@ export const semaphores = {
         Permits: count(semaphore.limit),
         "In use": count(usedOf(semaphore)),
         Free: count(semaphore.available),
+        Holders: count(holderCountOf(semaphore)),
       }),
-      semaphore.holders.length + semaphore.waiters.length === 0
-        ? empty("No holders or waiters.")
-        : lanes(
-            [
-              ...semaphore.holders.map((holder) =>
-                holds(semaphore, holder.owner, holder.acquiredAt, holder, {
-                  note: counted(holder.permits, "permit"),
-                  more: `fencing token ${holder.fencingToken}`,
-                  values: holder.metadata,
-                }),
-              ),
-              ...semaphore.waiters.map((waiter) => waits(semaphore, waiter, counted(waiter.permits, "permit"))),
-            ],
-            semaphore.queueLength - semaphore.waiters.length,
-          ),
+      holdersAndWaiters(semaphore),
     ),
 
   actions: (semaphore, name) => [
     {
       label: "Resize…",
       title: `Resize “${name}”`,
-      text: "Current holders keep their permits. If more permits are in use than the new limit allows, no new permits are granted until enough have been released.",
+      text: "Current holders keep their permits. If more permits are in use than the new limit allows, no new permits are granted until enough have been released. A waiter that needs more than the new limit fails.",
       fields: [{ name: "limit", label: "Permits", type: "number", min: 1, value: semaphore.limit, required: true }, reason],
       button: "Resize",
-      run: (values, send) => resize(values, send, semaphore),
-      anyway: { button: "Resize anyway", run: resize },
+      run: ({ limit, reason }, send, expected) =>
+        send("PUT", pathOf("semaphores", name), { query: { reason }, body: { limit: Number(limit) }, headers: ifSameLimit(expected) }),
+      anyway: "Resize anyway",
+      done: "Resized the semaphore.",
     },
     semaphore.holders.length > 0 && {
       label: "Revoke permits…",
       title: `Revoke a holder’s permits of “${name}”?`,
       text: "The permits become free immediately, but the holder may keep working until it notices.",
-      fields: [{ name: "fencingToken", label: "Holder", options: holdersByToken(semaphore) }, reason],
+      fields: [
+        {
+          name: "fencingToken",
+          label: isListed(semaphore) ? "Holder" : `Holder (the first ${semaphore.holders.length} of ${count(holderCountOf(semaphore))})`,
+          options: semaphore.holders.map((holder) => [
+            String(holder.fencingToken),
+            holder.owner,
+            `${counted(holder.permits, "permit")} since ${moment(holder.acquiredAt)}`,
+          ]),
+        },
+        reason,
+      ],
       button: "Revoke permits",
       danger: true,
       run: (query, send) => send("POST", `${pathOf("semaphores", name)}/revoke`, { query }),
+      done: "Revoked the permits.",
     },
     {
       label: "Delete…",
       title: `Delete “${name}”?`,
-      text:
-        semaphore.holders.length === 0
+      text: [
+        holderCountOf(semaphore) === 0
           ? "No permits are in use."
-          : `${counted(semaphore.holders.length, "holder loses its permits", "holders lose their permits")} immediately.`,
-      fields: [reason],
+          : `${counted(holderCountOf(semaphore), "holder loses its permits", "holders lose their permits")} immediately, and all waiters fail (${count(semaphore.queueLength)} now).`,
+        !isListed(semaphore) && ` Only the first ${semaphore.holders.length} holders are listed below.`,
+      ],
+      names: semaphore.holders.map((holder) => holder.owner),
+      // A request can name only the listed holders, and is rejected if there are others.
+      fields: [{ ...force("Also revoke holders that this dialog does not list"), required: !isListed(semaphore) }, reason],
       button: "Delete semaphore",
       danger: true,
-      run: ({ reason }, send) =>
+      run: ({ reason, force }, send, expected) =>
         send("DELETE", pathOf("semaphores", name), {
-          query: { reason, force: semaphore.holders.length > 0, fencingToken: semaphore.holders.map((holder) => holder.fencingToken) },
-          headers: ifSameLimit(semaphore),
+          query: {
+            reason,
+            force: force || expected.holders.length > 0,
+            fencingToken: force ? null : expected.holders.map((holder) => holder.fencingToken),
+          },
+          headers: ifSameLimit(expected),
         }),
-      anyway: {
-        button: "Delete anyway, with any holders",
-        run: ({ reason }, send) => send("DELETE", pathOf("semaphores", name), { query: { reason, force: true } }),
-      },
+      anyway: "Delete anyway",
+      done: "Deleted the semaphore.",
     },
   ],
 };
-
-/**
- * @param {Record<string, string>} values
- * @param {Send} send
- * @param {Tagged<Api["SemaphoreReply"]>} semaphore
- */
-const resize = ({ limit, reason }, send, semaphore) =>
-  send("PUT", pathOf("semaphores", semaphore.name), { query: { reason }, body: { limit: Number(limit) }, headers: ifSameLimit(semaphore) });

@@ -1,6 +1,6 @@
 // Reads server-sent events with fetch, because EventSource cannot send an Authorization header.
 
-import { ProblemError, send } from "./api.js";
+import { isProblem, ProblemError, send } from "./api.js";
 import { whenAvailable, whenVisible } from "./connection.js";
 import { parseJson } from "./json.js";
 import { linkedController } from "./signals.js";
@@ -49,6 +49,8 @@ export async function follow({ path, query }, signal, onEvent, onState) {
     } catch (e) {
       if (signal.aborted) return;
       onState(e instanceof ProblemError ? e.message : "disconnected");
+      // Repeating a forbidden request would fire the alert on rejected requests.
+      if (isProblem(e, 403)) return;
       await pause(e instanceof ProblemError ? e.retryMs || 10_000 : 1000);
     } finally {
       clearTimeout(timer);

@@ -1,8 +1,8 @@
 // A timeline with one row for each holder and each waiter.
 
 import { h } from "./dom.js";
-import { count, duration, since } from "./format.js";
-import { metadata, truncated } from "./parts.js";
+import { count, counted, duration, since } from "./format.js";
+import { empty, metadata, truncated } from "./parts.js";
 import { axis, held, leftOf, Scale, track, waited } from "./times.js";
 
 /** @import { Api, Lane, Timed } from "../types.js" */
@@ -24,32 +24,66 @@ export const holds = (state, who, from, lease, { does = "held for", note, more, 
   values,
   age: since(from),
   left: leftOf(lease, state),
-  text: does,
+  text: `${does} ${duration(since(from))}`,
   isHeld: true,
 });
 
 /**
- * The row of a waiter.
+ * The row of a delay, which keeps a resource from its next holder while the previous one may still be working.
  * @param {Timed} state
- * @param {Api["WaiterReply"] | Api["PermitWaiterReply"]} waiter
- * @param {string | false} note
+ * @param {string} who
+ * @param {{ remainingMs: number }} delay
+ * @param {string} text
  * @returns {Lane}
  */
-export const waits = (state, waiter, note) => ({
-  key: `waiter ${waiter.position}`,
-  who: waiter.owner,
-  note,
-  age: waiter.waitingMs + performance.now() - state.readAt,
-  text: `position ${count(waiter.position)}, waiting for`,
-});
+export const delays = (state, who, delay, text) => ({ key: `delay ${who}`, who, text, age: 0, left: leftOf(delay, state), isHeld: true });
 
-/** @param {Lane[]} all */
-export function lanes(all, hidden = 0) {
+/**
+ * The number of holders, of which the service lists at most 100.
+ * @param {{ holders: unknown[], holderCount?: number }} state
+ */
+export const holderCountOf = ({ holders, holderCount }) => holderCount ?? holders.length;
+
+/**
+ * The timeline of a lock or a semaphore.
+ * @param {Timed<Api["LockReply"] | Api["SemaphoreReply"]>} state
+ */
+export function holdersAndWaiters(state) {
+  /** @param {{ permits: number } | { mode: string }} client */
+  const noteOf = (client) => ("permits" in client ? counted(client.permits, "permit") : client.mode === "shared" && "shared");
+  const all = [
+    ...state.holders.map((holder) =>
+      holds(state, holder.owner, holder.acquiredAt, holder, {
+        note: noteOf(holder),
+        more: `fencing token ${holder.fencingToken}`,
+        values: holder.metadata,
+      }),
+    ),
+    ...(state.delays ?? []).map((delay) => delays(state, delay.owner, delay, "lock delay after its lease ended")),
+    ...state.waiters.map((waiter) => {
+      const age = waiter.waitingMs + performance.now() - state.readAt;
+      const text = `position ${count(waiter.position)}, waiting for ${duration(age)}`;
+      return { key: `waiter ${waiter.position}`, who: waiter.owner, note: noteOf(waiter), age, text };
+    }),
+  ];
+  const unlisted = { holder: holderCountOf(state) - state.holders.length, waiter: state.queueLength - state.waiters.length };
+  return all.length === 0 ? empty("No holders or waiters.") : lanes(all, unlisted);
+}
+
+/**
+ * @param {Lane[]} all
+ * @param {Record<string, number>} unlisted How many holders and waiters the service has left out, by noun.
+ */
+export function lanes(all, unlisted = {}) {
   const scale = new Scale(Math.max(...all.map((lane) => lane.age)), Math.max(0, ...all.map((lane) => lane.left ?? 0)));
   return h(
     "ol",
     { class: "lanes", vars: scale.vars },
     h("li", { class: "marks", "aria-hidden": "true", key: "marks" }, axis(scale)),
+    Object.entries(unlisted).map(
+      ([noun, number]) =>
+        number > 0 && h("li", { key: noun }, h("span", { class: "about" }, `Not listed: ${counted(number, `more ${noun}`)}.`)),
+    ),
     all.map((lane) =>
       h(
         "li",
@@ -59,7 +93,7 @@ export function lanes(all, hidden = 0) {
         h(
           "span",
           { class: "about" },
-          `${lane.text} ${duration(lane.age)}`,
+          lane.text,
           lane.left != null && `, expires in ${duration(lane.left)}`,
           lane.more && ` · ${lane.more}`,
           " ",
@@ -67,6 +101,5 @@ export function lanes(all, hidden = 0) {
         ),
       ),
     ),
-    hidden > 0 && h("li", { class: "about", key: "hidden" }, `and ${count(hidden)} more`),
   );
 }

@@ -5,14 +5,17 @@ import { about, counted } from "./format.js";
 import { facts, panel } from "./parts.js";
 
 /** @import { Metrics } from "../types.js" */
+/** @import { Reading } from "./reading.js" */
 
-/** @param {Metrics} metrics */
-export function traffic({ series, writes: samples }) {
-  if (!series) return null;
+/** @param {Reading<Metrics | null>} metrics */
+export function traffic(metrics) {
+  if (!metrics.value) return null;
+  const samples = metrics.value.writes;
   const newest = samples.at(-1);
   const peak = Math.max(0, ...samples.map((sample) => sample.rate));
   return panel(
     newest ? `Write requests at ${counted(newest.instances, "instance")}` : "Write requests",
+    metrics.caveat(),
     h("p", { class: "figure" }, newest ? about(newest.rate) : "–", h("small", null, " req/s")),
     h(
       "div",

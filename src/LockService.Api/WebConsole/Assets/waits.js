@@ -4,73 +4,56 @@ import { read } from "./api.js";
 import { byId, h } from "./dom.js";
 import { count, counted, duration, roughly } from "./format.js";
 import { layouts } from "./graph.js";
-import { empty, heading, link, loading, panel, truncated } from "./parts.js";
+import { empty, heading, link, note, panel, truncated } from "./parts.js";
+import { Reading, searchPause } from "./reading.js";
 import { Scale, track, waited } from "./times.js";
 
 /** @import { Api, Component, Geometry, GraphLine, GraphNode, Waits } from "../types.js" */
 /** @import { Page } from "./page.js" */
 
-const refreshPause = 3000;
-
-/** Listing the waits scans all locks. To limit the load, the next poll waits this many times as long as the last one took. */
-const share = 30;
-const longestPause = 30_000;
+const maxGraphs = 30;
+const maxLongest = 100;
 const size = { width: 224, height: 46, gapX: 56, gapY: 10, bend: 34, indent: 26, maxIndent: 104 };
 
 /** The padding and border of `.graph`, and room for its scroll bar. */
 const frame = 50;
 
 /**
- * Polls the waits. `waits` is undefined while loading, and null if the service does not provide them.
- * @param {Page} page
- * @param {(waits: Api["WaitReply"][]) => Promise<void>} [onRead] Continues each poll.
+ * @param {AbortSignal} signal
+ * @returns {Promise<Waits>}
  */
-export function watchWaits(page, onRead) {
-  /** @type {Waits} */
-  const seen = {
-    waits: undefined,
-    deadlocks: [],
-    blocking: [],
-    deadlockedLocks: new Set(),
-    truncated: false,
-    readAt: 0,
-    next: 0,
-    ageOf: (wait) => wait.waitingMs + performance.now() - seen.readAt,
-  };
-  page.poll(refreshPause, async () => {
-    if (seen.waits === null || performance.now() < seen.next) return;
-    const begun = performance.now();
-    const response = await read("waits", null, page.signal);
-    seen.next = performance.now() + Math.min(share * (performance.now() - begun), longestPause);
-    seen.waits = response?.items ?? null;
-    seen.deadlocks = response?.deadlocks ?? [];
-    seen.blocking = response?.blocking ?? [];
-    seen.truncated = response?.truncated ?? false;
-    seen.readAt = performance.now();
-    seen.deadlockedLocks = new Set(seen.deadlocks.flatMap((deadlock) => stepsOf(deadlock, seen)).map((step) => step.lock));
-    seen.layouts = layouts(seen.waits ?? [], seen.deadlocks);
-    await onRead?.(seen.waits ?? []);
-  });
-  return seen;
+export async function readWaits(signal) {
+  const reply = await read("waits", null, signal);
+  const steps = reply.deadlocks.flatMap((deadlock) => stepsOf(deadlock, reply));
+  return { ...reply, readAt: performance.now(), deadlockedLocks: new Set(steps.map((step) => step.lock)) };
 }
 
 /** @param {Page} page */
+export const watchWaits = (page) => new Reading(page, readWaits, searchPause);
+
+/** @param {Page} page */
 export function waitsView(page) {
-  const seen = watchWaits(page);
+  const load = (/** @type {AbortSignal} */ signal) =>
+    readWaits(signal).then((seen) => ({ ...seen, graphs: layouts(seen.items, seen.deadlocks) }));
+  const reading = new Reading(page, load, searchPause);
   addEventListener("resize", () => page.changed(), { signal: page.signal });
   return () => {
-    const waiters = new Set(seen.waits?.map((wait) => wait.waiter));
+    const waiters = new Set(reading.value?.items.map((wait) => wait.waiter));
     return [
       heading("Wait-for graph", waiters.size > 0 && h("span", { class: "count" }, counted(waiters.size, "waiter"))),
-      h("p", { class: "about" }, "Each arrow points from a waiter to the holder that blocks it. The root blockers are on the left."),
-      seen.waits === undefined && loading(),
-      seen.waits === null &&
-        empty("The wait-for graph is unavailable: GET /v1/waits returned 404. Check the service's version and any proxy, then reload."),
-      seen.truncated && h("p", { class: "problem" }, "There are too many waits to show them all. Some deadlocks may be missing."),
-      seen.deadlocks.map((deadlock) => alarm(deadlock, seen)),
-      seen.waits?.length === 0 && empty("No client is waiting."),
-      seen.layouts?.slice(0, 30).map(picture),
-      waiters.size > 0 && panel("Longest waits", longest(seen, 100)),
+      note(
+        "Each arrow points from a waiter to the holder that blocks it. The root blockers are on the left. ",
+        "This page covers only locks, so it misses a deadlock through a semaphore. ",
+        "Nor does it report one between owners that wait for a lock that they hold, such as two shared holders that both want it exclusively.",
+      ),
+      reading.show((seen) => [
+        seen.truncated && h("p", { class: "problem" }, "There are too many waits to show them all. Some deadlocks may be missing."),
+        seen.deadlocks.map((deadlock) => alarm(deadlock, seen)),
+        seen.graphs.slice(0, maxGraphs).map(picture),
+        seen.graphs.length > maxGraphs &&
+          note(`Only ${maxGraphs} of ${count(seen.graphs.length)} graphs are drawn: deadlocks first, then the largest.`),
+        waiters.size > 0 ? panel("Longest waits", longest(seen)) : empty("No client is waiting for a lock."),
+      ]),
     ];
   };
 }
@@ -78,14 +61,12 @@ export function waitsView(page) {
 /**
  * The longest waits, each with the holder that blocks it.
  * @param {Waits} seen
- * @param {number} most
  */
-function longest(seen, most) {
-  const firsts = (seen.waits ?? [])
-    .filter((wait) => wait.holds)
-    .sort((a, b) => b.waitingMs - a.waitingMs)
-    .slice(0, most);
-  const scale = new Scale(Math.max(0, ...firsts.map(seen.ageOf)));
+function longest(seen) {
+  const ageOf = (/** @type {Api["WaitReply"]} */ wait) => wait.waitingMs + performance.now() - seen.readAt;
+  const all = seen.items.filter((wait) => wait.holds).sort((a, b) => b.waitingMs - a.waitingMs);
+  const firsts = all.slice(0, maxLongest);
+  const scale = new Scale(Math.max(0, ...firsts.map(ageOf)));
   return h(
     "ol",
     { class: "lanes", vars: scale.vars },
@@ -94,28 +75,29 @@ function longest(seen, most) {
         "li",
         { key: `${wait.waiter} ${wait.lock} ${wait.blocker}`, class: "waiter" },
         h("span", { class: "who" }, link("locks", wait.lock)),
-        track(waited(scale, seen.ageOf(wait))),
+        track(waited(scale, ageOf(wait))),
         h(
           "span",
           { class: "about" },
           truncated(wait.waiter),
-          ` has waited ${duration(seen.ageOf(wait))}; `,
+          ` has waited ${duration(ageOf(wait))}; `,
           truncated(wait.blocker),
-          " holds the lock",
+          wait.lockDelay ? " has left the lock in its lock delay" : " holds the lock",
         ),
       ),
     ),
+    all.length > maxLongest && h("li", { class: "about" }, `and ${count(all.length - maxLongest)} more`),
   );
 }
 
 /**
  * The waits that form a cycle of owners.
  * @param {string[]} deadlock
- * @param {Waits} seen
+ * @param {Api["WaitsReply"]} seen
  */
 function stepsOf(deadlock, seen) {
   return deadlock.slice(1).flatMap((blocker, i) => {
-    const waits = (seen.waits ?? []).filter((wait) => wait.waiter === deadlock[i] && wait.blocker === blocker);
+    const waits = seen.items.filter((wait) => wait.waiter === deadlock[i] && wait.blocker === blocker);
     return waits.find((wait) => wait.holds) ?? waits.slice(0, 1);
   });
 }
@@ -249,6 +231,7 @@ function asList(component, available) {
 function box(node, { left, middle }) {
   const wait = node.waits.find((edge) => edge.holds) ?? node.waits[0];
   const lock = wait?.lock ?? node.blocks[0].lock;
+  const role = node.blocks[0]?.lockDelay ? "lock delay on" : "holds";
   const text = node.others ? `${count(node.others)} more` : node.owner;
   return h(
     "a",
@@ -260,6 +243,6 @@ function box(node, { left, middle }) {
       vars: { "--left": `${left(node)}px`, "--top": `${middle(node) - size.height / 2}px` },
     },
     h("strong", null, truncated(text)),
-    h("span", { class: "detail" }, wait ? `waiting ${roughly(wait.waitingMs)} for` : "holds", truncated(lock)),
+    h("span", { class: "detail" }, wait ? `waiting ${roughly(wait.waitingMs)} for` : role, truncated(lock)),
   );
 }

@@ -15,15 +15,10 @@ public sealed class CleanupTests(ConsoleFixture fixture)
           const { Page } = await import('/console/page.js');
           const open = Page.prototype.open;
           Page.prototype.open = function (render) {
-            window.viewSignal = this.signal;
+            if (this.root.id === 'main') window.viewSignal = this.signal;
             open.call(this, render);
           };
         }
-        """;
-
-    private const string HideTab = """
-        Object.defineProperty(document, 'hidden', { value: true });
-        document.dispatchEvent(new Event('visibilitychange'));
         """;
 
     [Fact]
@@ -76,7 +71,7 @@ public sealed class CleanupTests(ConsoleFixture fixture)
     /// <summary>Hides the tab, which stops the polls and closes the stream, and then lets every timeout pass.</summary>
     private static async Task AssertNoListenerRemainsAsync(ConsoleWindow window)
     {
-        await window.Page.EvaluateAsync(HideTab);
+        await window.HideTabAsync();
         ICDPSession devTools = await window.Page.Context.NewCDPSessionAsync(window.Page);
         await Eventually.TrueAsync("the view's signal has no listener", async () =>
         {

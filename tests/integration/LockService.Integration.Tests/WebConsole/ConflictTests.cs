@@ -102,6 +102,7 @@ public sealed class ConflictTests(ConsoleFixture fixture)
             }
         );
 
+        await window.Dialog.GetByLabel("worker").CheckAsync();
         await window.ConfirmAsync("Remove member", s_reason);
 
         await window.SeeConflictAsync("restarted");
@@ -130,7 +131,7 @@ public sealed class ConflictTests(ConsoleFixture fixture)
         await AcquirePermitAsync("stuck");
         await using ConsoleWindow window = await OpenDialogAsync("semaphores", "Revoke permits…");
 
-        await window.Dialog.GetByLabel("Holder").SelectOptionAsync(new SelectOptionValue { Index = 1 });
+        await window.Dialog.GetByLabel("stuck").CheckAsync();
         await window.ConfirmAsync("Revoke permits", s_reason);
         await window.SeeAsync("4 of 5 free");
         Assert.Equal("healthy", (string)Assert.Single((await GetAsync("semaphores"))["holders"]!.AsArray())!["owner"]!);
@@ -171,7 +172,7 @@ public sealed class ConflictTests(ConsoleFixture fixture)
     }
 
     [Fact]
-    public async Task Set_reports_a_changed_ttl_and_set_anyway_succeeds_on_a_busy_counter_and_keeps_that_ttl()
+    public async Task Set_anyway_spares_a_value_that_was_not_shown_unless_the_user_says_otherwise_and_keeps_the_ttl()
     {
         await Ada.PutAsync($"counters/{_name}", new { value = 777, ttlMs = 20 * Hour });
         await using ConsoleWindow window = await OpenDialogAsync("counters", "Set…");
@@ -180,6 +181,10 @@ public sealed class ConflictTests(ConsoleFixture fixture)
         await window.ConfirmAsync("Set", ("Value", "5000"), s_reason);
         await window.SeeConflictAsync("777");
         await Ada.PostAsync($"counters/{_name}/increment", new { });
+        await window.ConfirmAsync("Set anyway");
+        await window.SeeConflictAsync("778");
+        await Ada.PostAsync($"counters/{_name}/increment", new { });
+        await window.Dialog.GetByLabel("Even if it changes").CheckAsync();
         long remainingMs = (long)(await GetAsync("counters"))["expiresInMs"]!;
         await window.ConfirmAsync("Set anyway");
 
@@ -273,6 +278,7 @@ public sealed class ConflictTests(ConsoleFixture fixture)
         string leaseId = await DequeueAsync("stuck");
         await using ConsoleWindow window = await OpenDialogAsync("queues", "a parcel");
         await window.PressInDialogAsync(button);
+        await window.SeeFormAsync();
         await Ada.PostAsync($"queues/{_name}/nack", new { leaseIds = new[] { leaseId }, outcome = "released" });
         await DequeueAsync("successor");
 
@@ -289,11 +295,54 @@ public sealed class ConflictTests(ConsoleFixture fixture)
         await DeadLetterAsync();
         await using ConsoleWindow window = await OpenDialogAsync("queues", "a parcel");
         await window.PressInDialogAsync("Redrive…");
+        await window.SeeFormAsync();
         await Ada.PostAsync($"queues/{_name}/redrive", new { });
 
         await window.ConfirmAsync("Redrive message", s_reason);
 
         await window.SeeConflictAsync("Ready");
+    }
+
+    [Fact]
+    public async Task Redriving_a_message_spares_it_if_it_has_failed_again()
+    {
+        await DeadLetterAsync();
+        await using ConsoleWindow window = await OpenDialogAsync("queues", "a parcel");
+        await window.PressInDialogAsync("Redrive…");
+        await window.SeeFormAsync();
+        await Ada.PostAsync($"queues/{_name}/redrive", new { });
+        await Ada.PostAsync($"queues/{_name}/nack", new { leaseIds = new[] { await DequeueAsync("successor") }, outcome = "rejected" });
+
+        await window.ConfirmAsync("Redrive message", s_reason);
+
+        await window.SeeConflictAsync("successor");
+        Assert.Equal(1, (int)(await GetAsync("queues"))["deadLettered"]!);
+    }
+
+    [Theory]
+    [InlineData("Purge dead-lettered messages…", "Purge messages")]
+    [InlineData("Redrive…", "Redrive")]
+    public async Task Purge_or_redrive_that_changed_nothing_is_no_success(string button, string confirm)
+    {
+        await DeadLetterAsync();
+        await using ConsoleWindow window = await OpenDialogAsync("queues", button);
+        await Ada.PostAsync($"queues/{_name}/redrive", new { });
+
+        await window.ConfirmAsync(confirm, s_reason);
+
+        await window.SeeConflictAsync("Dead letters");
+    }
+
+    [Fact]
+    public async Task Purge_that_found_fewer_messages_than_it_named_says_so()
+    {
+        await Ada.PostAsync($"queues/{_name}/enqueue", new { messages = new[] { new { body = 1 }, new { body = 2 } } });
+        await using ConsoleWindow window = await OpenDialogAsync("queues", "Purge ready messages…");
+        await DequeueAsync("consumer");
+
+        await window.ConfirmAsync("Purge messages", s_reason);
+
+        await ConsoleWindow.See(window.Outcome.GetByText("Purged 1 message, not 2"));
     }
 
     [Fact]
@@ -316,7 +365,7 @@ public sealed class ConflictTests(ConsoleFixture fixture)
     {
         ConsoleWindow window = await fixture.OpenAsync($"{kind}/{_name}", Ada);
         await window.PressAsync(button);
-        await ConsoleWindow.See(window.Dialog);
+        await (button.EndsWith('…') ? window.SeeFormAsync() : ConsoleWindow.See(window.Dialog));
         return window;
     }
 

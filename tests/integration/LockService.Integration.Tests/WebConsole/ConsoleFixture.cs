@@ -22,6 +22,12 @@ public sealed class ConsoleFixture : IAsyncLifetime
     /// <summary>Has the use permission, but not admin.</summary>
     internal Operator Cleo { get; } = new("cleo", "use *");
 
+    /// <summary>May read nothing.</summary>
+    internal Operator Dan { get; } = new("dan", "send queues/*");
+
+    /// <summary>May read only the names of one team.</summary>
+    internal Operator Eve { get; } = new("eve", "read */zz-team.*");
+
     /// <summary>The service's wall clock.</summary>
     internal ScreenshotClock Clock { get; private set; } = null!;
 
@@ -31,7 +37,10 @@ public sealed class ConsoleFixture : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         string keys = Path.Combine(_directory.FullName, "principals.json");
-        await File.WriteAllTextAsync(keys, JsonSerializer.Serialize(new { principals = new[] { Ada.Entry, Bob.Entry, Cleo.Entry } }));
+        await File.WriteAllTextAsync(
+            keys,
+            JsonSerializer.Serialize(new { principals = new[] { Ada.Entry, Bob.Entry, Cleo.Entry, Dan.Entry, Eve.Entry } })
+        );
         Clock = new ScreenshotClock(_directory.FullName);
         Clock.Set(TimeSpan.Zero);
         _service = await ServiceProcess.StartPatientAsync(

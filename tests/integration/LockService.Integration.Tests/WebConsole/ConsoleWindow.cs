@@ -24,6 +24,9 @@ internal sealed class ConsoleWindow(IBrowserContext context) : IAsyncDisposable
 
     internal ILocator Dialog => Page.GetByRole(AriaRole.Dialog);
 
+    /// <summary>The report of the last change.</summary>
+    internal ILocator Outcome => Page.Locator("#outcome");
+
     internal async Task OpenAsync(string view, string? key)
     {
         context.SetDefaultTimeout(Deadline);
@@ -59,6 +62,20 @@ internal sealed class ConsoleWindow(IBrowserContext context) : IAsyncDisposable
         await Page.ReloadAsync();
     }
 
+    /// <summary>Makes the console believe that its tab is hidden. It then stops polling, so that the view keeps its state.</summary>
+    internal Task HideTabAsync() =>
+        Page.EvaluateAsync(
+            "Object.defineProperty(document, 'hidden', { value: true }); document.dispatchEvent(new Event('visibilitychange'))"
+        );
+
+    /// <summary>Opens a view, and waits until it has replaced the previous one and has loaded or failed.</summary>
+    internal async Task LoadAsync(string view)
+    {
+        await GoAsync(view);
+        await Assertions.Expect(Page.Locator("[aria-current]")).ToHaveAttributeAsync("href", $"#/{view.Split('?', '/')[0]}");
+        await Assertions.Expect(Main).Not.ToContainTextAsync("Loading…");
+    }
+
     /// <summary>Waits until the view has this text somewhere.</summary>
     internal Task SeeAsync(string text) => See(Main.GetByText(text).First);
 
@@ -68,6 +85,9 @@ internal sealed class ConsoleWindow(IBrowserContext context) : IAsyncDisposable
 
     /// <summary>Presses a button of a dialog, or of the drawer that shows a message.</summary>
     internal Task PressInDialogAsync(string button) => Dialog.GetByRole(AriaRole.Button, new() { Name = button }).ClickAsync();
+
+    /// <summary>Waits until the confirmation dialog has read its state, and shows its fields.</summary>
+    internal Task SeeFormAsync() => See(Dialog.GetByLabel("Reason"));
 
     /// <summary>Waits until the dialog reports that it changed nothing, and shows this text as part of the current state.</summary>
     internal async Task SeeConflictAsync(string current)

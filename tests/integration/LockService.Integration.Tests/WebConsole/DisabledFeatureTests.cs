@@ -19,7 +19,7 @@ public sealed class DisabledFeatureTests(ConsoleFixture fixture)
 
         await using ConsoleWindow window = await fixture.OpenAsync("owners", who: null, new() { BaseURL = service.Address.ToString() });
 
-        await window.SeeAsync("No client holds or waits for a resource.");
+        await window.SeeAsync("No client holds or waits for one of these resources.");
         Assert.Empty(await window.Main.GetByRole(AriaRole.Alert).AllAsync());
         Assert.Equal(
             ["Overview", "Waits", "Owners", "Locks", "Counters", "Queues", "Semaphores", "Elections", "Swagger UI"],
@@ -30,7 +30,7 @@ public sealed class DisabledFeatureTests(ConsoleFixture fixture)
         added.EnsureSuccessStatusCode();
         await window.GoAsync("");
         await Assertions
-            .Expect(window.Main.Locator(".totals a"))
+            .Expect(window.Main.Locator(".totals .panel"))
             .ToHaveTextAsync(["Locks 0", "Counters 1", "Queues 0"], new() { UseInnerText = true });
         await window.SeeAsync("The service is healthy");
         await window.GoAsync("groups/workers");

@@ -115,11 +115,13 @@ public sealed class FailureTests(ConsoleFixture fixture)
     public async Task List_of_a_preview_that_was_disabled_after_the_page_loaded_explains_the_404()
     {
         await using ConsoleWindow window = await fixture.OpenAsync("counters", fixture.Ada);
-        await window.Page.RouteAsync("**/v1/rate-limits*", route => route.FulfillAsync(new() { Status = 404 }));
+        await window.Page.RouteAsync("**/v1/rate-limits*", route =>
+            route.FulfillAsync(new() { Status = 404, Json = new { code = "feature-disabled", detail = "The feature is disabled." } })
+        );
 
         await window.GoAsync("rate-limits");
 
         await window.SeeAsync("preview");
-        await window.SeeAsync("The feature may be disabled.");
+        await window.SeeAsync("The feature is disabled.");
     }
 }

@@ -129,6 +129,7 @@ public sealed class OperationTests(ConsoleFixture fixture)
         await fixture.Ada.PutAsync("config/app.shop", new { colour = "red" });
         await using ConsoleWindow window = await fixture.OpenAsync("config/app.shop", fixture.Ada);
         await window.PressAsync("Edit…");
+        await window.SeeFormAsync();
         await fixture.Ada.PutAsync("config/app.shop", new { colour = "blue" });
 
         await window.ConfirmAsync("Save", ("Value", """{"colour":"green"}"""), ("Reason", "spring"));
@@ -196,27 +197,10 @@ public sealed class OperationTests(ConsoleFixture fixture)
 
         await window.GoAsync("groups/crew");
         await window.PressAsync("Remove member…");
-        await window.Dialog.GetByLabel("Member").SelectOptionAsync("worker-2");
+        await window.Dialog.GetByLabel("worker-2").CheckAsync();
         await window.ConfirmAsync("Remove member", ("Reason", "its disk is full"));
         await window.SeeAsync("1 member");
         Assert.Equal("worker-1", (string)Assert.Single((await fixture.Ada.GetAsync("groups/crew"))!["members"]!.AsArray())!["member"]!);
-    }
-
-    [Fact]
-    public async Task Names_with_slashes_are_browsed_like_folders()
-    {
-        await fixture.Ada.PostAsync("counters/folder%2Ftotal/increment", new { by = 3 });
-        await fixture.Ada.PostAsync("counters/folder%2Fnorth%2Fshop/increment", new { by = 1 });
-        await using ConsoleWindow window = await fixture.OpenAsync("counters?prefix=folder/", fixture.Ada);
-        await window.SeeAsync("folder/north/shop");
-
-        await window.PressAsync("By folder");
-        await window.SeeAsync("folder/total");
-        await Assertions.Expect(window.Page.Locator(".row")).ToHaveCountAsync(1);
-        await window.PressAsync("folder/north/");
-
-        await window.SeeAsync("folder/north/shop");
-        await Assertions.Expect(window.Page.Locator(".row")).ToHaveCountAsync(1);
     }
 
     [Fact]

@@ -20,25 +20,40 @@ public sealed class ScanTests(ConsoleFixture fixture) : IClassFixture<ConsoleFix
     {
         await Task.WhenAll(Enumerable.Range(1, 60).Select(number => Ada.PutAsync($"queues/shop%2F{number:00}%2Fmail", new { })));
         await using ConsoleWindow window = await OpenWithFakeClockAsync("queues?prefix=shop/&level=one");
-        ILocator folders = window.Main.GetByRole(AriaRole.Group, new() { Name = "Folders" }).GetByRole(AriaRole.Button);
 
-        await Assertions.Expect(folders).ToHaveCountAsync(60);
+        await window.SeeAsync("60 folders");
         await Ada.DeleteAsync("queues/shop%2F07%2Fmail");
 
         await SkipPauseAsync(window);
-        await Assertions.Expect(folders).ToHaveCountAsync(59);
+        await window.SeeAsync("59 folders");
     }
 
     [Fact]
-    public async Task Folder_behind_a_full_page_of_names_is_announced_and_can_be_loaded()
+    public async Task Folder_behind_a_full_page_of_names_is_reached_by_scrolling()
     {
         await Task.WhenAll(Enumerable.Range(1, 200).Select(number => Ada.PutAsync($"counters/flat-{number}", new { value = 1 })));
         await Ada.PutAsync("counters/flat-z%2Fdeep", new { value = 1 });
         await using ConsoleWindow window = await fixture.OpenAsync("counters?prefix=flat-&level=one", Ada);
+        await window.SeeAsync("200+");
 
-        await window.PressAsync("Look for more folders");
+        await window.Page.Keyboard.PressAsync("End");
 
         await window.SeeAsync("flat-z/");
+    }
+
+    [Fact]
+    public async Task Rows_that_were_out_of_view_are_read_again_when_they_come_into_view_and_the_total_says_its_age()
+    {
+        await Task.WhenAll(Enumerable.Range(100, 150).Select(number => Ada.PutAsync($"counters/far-{number}", new { value = 1 })));
+        await using ConsoleWindow window = await OpenWithFakeClockAsync("counters?prefix=far-");
+        await window.SeeAsync("far-100");
+        await Ada.PutAsync("counters/far-249", new { value = 777 });
+
+        await window.Page.Clock.FastForwardAsync("01:00");
+
+        await window.SeeAsync("150 as of");
+        await window.Page.Keyboard.PressAsync("End");
+        await window.SeeAsync("777");
     }
 
     [Fact]
@@ -120,7 +135,7 @@ public sealed class ScanTests(ConsoleFixture fixture) : IClassFixture<ConsoleFix
         await Ada.PostAsync("locks/first/release", new { leaseId = (string)lease!["leaseId"]! });
 
         await SkipPauseAsync(window);
-        await window.SeeAsync("holds nothing");
+        await window.SeeAsync("has no lock");
     }
 
     [Fact]

@@ -255,6 +255,7 @@ public sealed class ViewTests(ConsoleFixture fixture) : IClassFixture<ConsoleFix
             if (name == "conflict")
             {
                 await window.PressAsync("Force-release…");
+                await window.SeeFormAsync();
                 await data.HandOverAsync();
                 await window.ConfirmAsync("Force-release lock", ("Reason", "no progress for ten minutes"));
                 await window.SeeConflictAsync("indexer-2");

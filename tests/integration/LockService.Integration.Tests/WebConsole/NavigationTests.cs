@@ -1,0 +1,107 @@
+using System.Text.RegularExpressions;
+using Microsoft.Playwright;
+using Xunit;
+
+namespace LockService.Integration.Tests.WebConsole;
+
+/// <summary>No view or error is a dead end.</summary>
+[Collection(SharedConsole.Name)]
+public sealed class NavigationTests(ConsoleFixture fixture)
+{
+    private readonly string _name = $"zz-navigation-{Guid.NewGuid():n}";
+
+    [Fact]
+    public async Task User_pastes_a_key_with_spaces_sees_the_principal_and_signs_out_to_use_another()
+    {
+        await using ConsoleWindow window = await fixture.OpenAsync("locks", who: null);
+
+        await window.ConfirmAsync("Sign in", ("API key", $" {fixture.Dan.Key}\t "));
+        await ConsoleWindow.See(window.Page.GetByText("Signed in as dan"));
+        await window.Page.GetByRole(AriaRole.Button, new() { Name = "Sign out" }).ClickAsync();
+        await window.ConfirmAsync("Sign in", ("API key", fixture.Ada.Key));
+
+        await ConsoleWindow.See(window.Page.GetByText("Signed in as ada"));
+    }
+
+    [Fact]
+    public async Task Every_list_leads_into_a_folder_and_up_again_and_its_search_box_follows()
+    {
+        await using var scene = new Scene(fixture.Ada, $"{_name}%2Fnorth%2Fshop");
+        await scene.CreateAllAsync();
+        await using ConsoleWindow window = await fixture.OpenAsync("waits", fixture.Ada);
+        ILocator search = window.Main.GetByLabel("Name prefix");
+        ILocator names = window.Main.Locator(".row .name");
+
+        foreach (string kind in Scene.Kinds)
+        {
+            await window.LoadAsync(kind);
+            await search.FillAsync($"{_name}/");
+            await window.PressAsync("By folder");
+            await Assertions.Expect(names).ToHaveTextAsync([$"{_name}/north/"]);
+
+            await names.ClickAsync();
+            await Assertions.Expect(names).ToHaveTextAsync([$"{_name}/north/shop"]);
+            await Assertions.Expect(search).ToHaveValueAsync($"{_name}/north/");
+
+            await window.Main.GetByLabel("Folders").GetByText($"{_name}/").ClickAsync();
+            await Assertions.Expect(names).ToHaveTextAsync([$"{_name}/north/"]);
+            await window.Page.Locator("[aria-current]").ClickAsync();
+            await Assertions.Expect(search).ToHaveValueAsync("");
+        }
+    }
+
+    [Fact]
+    public async Task Result_of_an_owner_search_links_to_that_owner_and_to_its_leased_messages()
+    {
+        await using var scene = new Scene(fixture.Ada, _name);
+        await scene.DeadLetterAsync("an old parcel");
+        await scene.EnqueueAsync("a held parcel");
+        await scene.DequeueAsync($"{_name}-worker");
+        await using ConsoleWindow window = await fixture.OpenAsync($"owners?text={_name}", fixture.Ada);
+
+        await window.Main.Locator("a.who").ClickAsync();
+        await Assertions.Expect(window.Page).ToHaveURLAsync(new Regex($"owner={_name}-worker$"));
+        await window.Main.Locator("a.name").ClickAsync();
+
+        await window.SeeAsync("a held parcel");
+    }
+
+    [Fact]
+    public async Task New_key_with_a_taken_name_says_so_and_accepts_another_name()
+    {
+        await fixture.Ada.PutAsync($"config/{_name}", 1);
+        await using ConsoleWindow window = await fixture.OpenAsync("config", fixture.Ada);
+        await window.PressAsync("New key…");
+
+        await window.ConfirmAsync("Create", ("Name", _name), ("Reason", "a start"));
+
+        await Assertions.Expect(window.Dialog).ToContainTextAsync("Choose another name");
+        await window.ConfirmAsync("Create", ("Name", $"{_name}-2"));
+        await window.SeeAsync("version 1");
+    }
+
+    [Fact]
+    public async Task Value_that_is_edited_after_a_lost_response_is_explained_and_can_still_be_set()
+    {
+        await fixture.Ada.PutAsync($"counters/{_name}", new { value = 1 });
+        await using ConsoleWindow window = await fixture.OpenAsync($"counters/{_name}", fixture.Ada);
+        await window.Page.RouteAsync(
+            url => url.Contains("reason=", StringComparison.Ordinal),
+            async route =>
+            {
+                await route.FetchAsync();
+                await route.FulfillAsync(new() { Status = 504 });
+            },
+            new() { Times = 1 }
+        );
+        await window.PressAsync("Set…");
+        await window.ConfirmAsync("Set", ("Value", "777"), ("Reason", "a correction"));
+        await Assertions.Expect(window.Dialog).ToContainTextAsync("504");
+
+        await window.ConfirmAsync("Set", ("Value", "5000"));
+
+        await Assertions.Expect(window.Dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync(new Regex("earlier attempt was applied.*777"));
+        await window.ConfirmAsync("Set anyway");
+        await window.SeeAsync("5,000");
+    }
+}
