@@ -5,7 +5,7 @@ import { h } from "./dom.js";
 import { reason } from "./fields.js";
 import { count, counted, duration, since } from "./format.js";
 import { chip, panel, truncated } from "./parts.js";
-import { holderCountOf, holdersAndWaiters } from "./timeline.js";
+import { holderCountOf, holdersAndWaiters, idsOf } from "./timeline.js";
 import { held, leftOf, track } from "./times.js";
 import { watchWaits } from "./waits.js";
 
@@ -100,7 +100,7 @@ export const locks = {
 
   show: (lock) => panel("State", holdersAndWaiters(lock)),
 
-  actions: (lock) => [(lock.held || lock.lockDelayRemainingMs != null) && forceRelease(lock)],
+  actions: (lock) => [idsOf(lock.held ? lock.holders : lock.delays).length > 0 && forceRelease(lock)],
 };
 
 /**
@@ -115,11 +115,10 @@ function forceRelease(lock) {
     holders,
     waiters: [first],
     lockDelayRemainingMs,
-    lockDelayTokens,
   } = lock;
   const others = holderCountOf(lock) - holders.length;
   const delay = held ? Math.max(lockDelayRemainingMs ?? 0, ...holders.map((holder) => holder.lockDelayMs ?? 0)) : 0;
-  const fencingToken = held ? holders.map((holder) => holder.fencingToken) : lockDelayTokens;
+  const holderId = idsOf(held ? holders : lock.delays);
   return {
     label: "Force-release…",
     title: `Force-release “${name}”?`,
@@ -135,7 +134,7 @@ function forceRelease(lock) {
     fields: [reason],
     button: "Force-release lock",
     danger: true,
-    run: (values, send) => send("DELETE", pathOf("locks", name), { query: { ...values, fencingToken } }),
+    run: (values, send) => send("DELETE", pathOf("locks", name), { query: { ...values, holderId } }),
     done: held ? `Force-released ${counted(holders.length, "holder")}.` : "Ended the lock delay.",
   };
 }

@@ -6,10 +6,10 @@ import { reason } from "./fields.js";
 import { count, counted, duration, since } from "./format.js";
 import { isObject } from "./json.js";
 import { chip, empty, note, panel, truncated } from "./parts.js";
-import { holds, lanes } from "./timeline.js";
+import { delayLane, holds, lanes } from "./timeline.js";
 import { held, leftOf, track } from "./times.js";
 
-/** @import { Api, Kind } from "../types.js" */
+/** @import { Api, Kind, Label } from "../types.js" */
 
 /** @param {Api["ElectionReply"]} election */
 const leadsFor = (election) => (election.leader ? since(election.leader.electedAt) : 0);
@@ -72,6 +72,12 @@ export const elections = {
     ),
 };
 
+/**
+ * @param {unknown[]} all
+ * @returns {Label}
+ */
+const delayed = (all) => [counted(all.length, "partition delay"), "bad"];
+
 /** @type {Kind<Api["GroupReply"]>} */
 export const groups = {
   path: "groups",
@@ -90,20 +96,47 @@ export const groups = {
     h(
       "span",
       { class: "dim" },
+      group.delays && [chip(...delayed(group.delays)), " "],
       group.members
         .slice(0, 20)
         .map((member) => member.member)
         .join(", "),
     ),
   ],
-  summary: (group) => counted(group.members.length, "member"),
-  status: (group) => [[counted(group.members.length, "member"), group.members.length > 0 ? "good" : ""]],
+  summary: (group) => [counted(group.members.length, "member"), group.delays && chip(...delayed(group.delays))],
+  status: ({ members, delays = [] }) => [
+    [counted(members.length, "member"), members.length > 0 ? "good" : ""],
+    ...(delays.length > 0 ? [delayed(delays)] : []),
+  ],
   events: (name) => ({ path: `${pathOf("groups", name)}/events` }),
-  actions: ({ members }, name) => [
+  actions: ({ members, delays = [] }, name) => [
+    delays.length > 0 && {
+      label: "End partition delay…",
+      title: `End a partition delay of “${name}”?`,
+      text: "The replaced process’s partitions are reassigned immediately, although it may still be working on them. No member is removed.",
+      fields: [
+        {
+          name: "fencingToken",
+          label: "Replaced process",
+          options: delays.map((delay) => [String(delay.fencingToken), delay.member, `${duration(delay.remainingMs)} left`]),
+        },
+        reason,
+      ],
+      button: "End delay",
+      danger: true,
+      run: (values, send) => {
+        const member = delays.find((delay) => String(delay.fencingToken) === values.fencingToken)?.member;
+        return send("DELETE", pathOf("groups", name), { query: { ...values, member } });
+      },
+      done: "Ended the partition delay.",
+    },
     members.length > 0 && {
       label: "Remove member…",
       title: `Remove a member of “${name}”?`,
-      text: "The member’s partitions are reassigned immediately, but the member may keep working on them until it notices the removal. It can join again.",
+      text: [
+        "The member’s partitions are reassigned immediately, but the member may keep working on them until it notices the removal. It can join again.",
+        delays.length > 0 && " A partition delay is not ended, and keeps its partitions unassigned.",
+      ],
       fields: [{ name: "member", label: "Member", options: members.map(({ member }) => [member, member]) }, reason],
       button: "Remove member",
       danger: true,
@@ -118,19 +151,18 @@ export const groups = {
   show: (group) =>
     panel(
       "State",
-      group.members.length === 0
+      group.members.length === 0 && !group.delays
         ? empty("No members.")
-        : lanes(
-            group.members.map((member) =>
+        : lanes([
+            ...(group.delays ?? []).map((delay) => delayLane(group, delay.member, delay, "partition delay of a replaced process")),
+            ...group.members.map((member) =>
               holds(group, member.member, member.joinedAt, member, {
                 does: "member for",
-                more: [member.weight !== 1 && `weight ${member.weight}`, member.fencingToken && `fencing token ${member.fencingToken}`]
-                  .filter(Boolean)
-                  .join(" · "),
+                more: `${member.weight === 1 ? "" : `weight ${member.weight} · `}fencing token ${member.fencingToken}`,
                 values: valueOf(member.data),
               }),
             ),
-          ),
+          ]),
     ),
 };
 

@@ -38,7 +38,7 @@ export class Page {
 
   /** @param {Record<string, string>} values Stored in the address, so that it can be shared. */
   setQuery(values) {
-    history.replaceState(null, "", addressOf(location.hash.slice(2).split("?")[0], values));
+    history.replaceState(null, "", addressOf(location.hash.replace(/^#\/?|\?.*/g, ""), values));
   }
 
   /**

@@ -167,8 +167,7 @@ export const queues = {
 };
 
 /**
- * Applies the user's edits to the expected settings, so that saving after a conflict keeps the other changes. The request has all
- * settings, because an older instance resets the omitted ones.
+ * Sends only the edited settings, so that saving after a conflict keeps the other changes.
  * @param {Api["QueueReply"]} shown The state from which the fields were filled.
  * @param {Record<string, string>} values
  * @param {Send} send
@@ -180,7 +179,7 @@ function saveSettings(shown, values, send, expected) {
     .map(([name, value]) => [name, typeof value === "number" ? Number(values[name]) : values[name]]);
   return send("PUT", pathOf("queues", shown.name), {
     query: { reason: values.reason },
-    body: { ...expected.settings, ...Object.fromEntries(edited) },
+    body: Object.fromEntries(edited),
     headers: ifMatch(expected),
   });
 }

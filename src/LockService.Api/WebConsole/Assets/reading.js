@@ -43,7 +43,8 @@ export class Reading {
   /** When the read of `value` began; 0 until a read is complete. */
   #readAt = 0;
   #dueAt = 0;
-  #isSlow = false;
+  /** The last pause, if it was so long that the value always says its age; otherwise 0. */
+  #longPause = 0;
   #isStopped = false;
   #wake = () => {};
 
@@ -76,7 +77,7 @@ export class Reading {
   }
 
   get #isOld() {
-    return this.isComplete && Date.now() - this.#readAt > maxAge;
+    return this.isComplete && Date.now() - this.#readAt > maxAge + this.#longPause;
   }
 
   /** Reads again as soon as the read in flight, if any, has ended. */
@@ -103,7 +104,7 @@ export class Reading {
    * Says why the value is missing, incomplete or old, if it is.
    * @param {boolean} isDated Whether to say the value's age in any case, because a line that comes and goes would move the rows below it.
    */
-  caveat(isDated = this.#isSlow) {
+  caveat(isDated = this.#longPause > 0) {
     let age = this.value === undefined ? "" : "Incomplete: not everything has been read.";
     if (this.isComplete) age = `State as of ${moment(new Date(this.#readAt))}.`;
     const again = button("Refresh", () => this.refresh(), { disabled: this.#attempt !== null });
@@ -159,7 +160,7 @@ export class Reading {
       const value = await load(attempt.signal, this.value, progress);
       [this.value, this.error, this.#readAt] = [value, null, readAt];
       if (typeof pause !== "number") wait = pause(value, performance.now() - begun);
-      this.#isSlow = wait > maxAge * 0.75;
+      this.#longPause = wait > maxAge * 0.75 ? wait : 0;
     } catch (e) {
       if (!attempt.signal.aborted) this.error = e;
       if (!attempt.signal.aborted && !(e instanceof ProblemError || e instanceof UnavailableError)) console.error(e);

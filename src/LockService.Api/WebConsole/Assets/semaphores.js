@@ -5,7 +5,7 @@ import { force, reason } from "./fields.js";
 import { count, counted, moment } from "./format.js";
 import { line, waiting } from "./locks.js";
 import { facts, meter, panel } from "./parts.js";
-import { holderCountOf, holdersAndWaiters } from "./timeline.js";
+import { holderCountOf, holdersAndWaiters, idsOf } from "./timeline.js";
 
 /** @import { Api, Kind, Tagged } from "../types.js" */
 
@@ -88,10 +88,10 @@ export const semaphores = {
       text: "The permits become free immediately, but the holder may keep working until it notices.",
       fields: [
         {
-          name: "fencingToken",
+          name: "holderId",
           label: isListed(semaphore) ? "Holder" : `Holder (the first ${semaphore.holders.length} of ${count(holderCountOf(semaphore))})`,
           options: semaphore.holders.map((holder) => [
-            String(holder.fencingToken),
+            holder.holderId ?? "",
             holder.owner,
             `${counted(holder.permits, "permit")} since ${moment(holder.acquiredAt)}`,
           ]),
@@ -117,15 +117,11 @@ export const semaphores = {
       fields: [{ ...force("Also revoke holders that this dialog does not list"), required: !isListed(semaphore) }, reason],
       button: "Delete semaphore",
       danger: true,
-      run: ({ reason, force }, send, expected) =>
-        send("DELETE", pathOf("semaphores", name), {
-          query: {
-            reason,
-            force: force || expected.holders.length > 0,
-            fencingToken: force ? null : expected.holders.map((holder) => holder.fencingToken),
-          },
-          headers: ifSameLimit(expected),
-        }),
+      run: ({ reason, force }, send, expected) => {
+        const named = idsOf([...expected.holders, ...(expected.delays ?? [])]).slice(0, 100);
+        const query = force ? { reason, force } : { reason, force: named.length > 0, holderId: named };
+        return send("DELETE", pathOf("semaphores", name), { query, headers: ifSameLimit(expected) });
+      },
       anyway: "Delete anyway",
       done: "Deleted the semaphore.",
     },

@@ -36,13 +36,26 @@ export const holds = (state, who, from, lease, { does = "held for", note, more, 
  * @param {string} text
  * @returns {Lane}
  */
-export const delays = (state, who, delay, text) => ({ key: `delay ${who}`, who, text, age: 0, left: leftOf(delay, state), isHeld: true });
+export const delayLane = (state, who, delay, text) => ({
+  key: `delay ${who}`,
+  who,
+  text,
+  age: 0,
+  left: leftOf(delay, state),
+  isHeld: true,
+});
 
 /**
  * The number of holders, of which the service lists at most 100.
  * @param {{ holders: unknown[], holderCount?: number }} state
  */
 export const holderCountOf = ({ holders, holderCount }) => holderCount ?? holders.length;
+
+/**
+ * The ids that name holders or delays in a revocation. A Curator or kazoo holder has none, and cannot be revoked.
+ * @param {{ holderId?: string }[]} holders
+ */
+export const idsOf = (holders = []) => holders.flatMap((holder) => holder.holderId ?? []);
 
 /**
  * The timeline of a lock or a semaphore.
@@ -55,11 +68,11 @@ export function holdersAndWaiters(state) {
     ...state.holders.map((holder) =>
       holds(state, holder.owner, holder.acquiredAt, holder, {
         note: noteOf(holder),
-        more: `fencing token ${holder.fencingToken}`,
+        more: `fencing token ${holder.fencingToken} · ${holder.holderId ? `id ${holder.holderId}` : "cannot be revoked"}`,
         values: holder.metadata,
       }),
     ),
-    ...(state.delays ?? []).map((delay) => delays(state, delay.owner, delay, "lock delay after its lease ended")),
+    ...(state.delays ?? []).map((delay) => delayLane(state, delay.owner, delay, "lock delay after its lease ended")),
     ...state.waiters.map((waiter) => {
       const age = waiter.waitingMs + performance.now() - state.readAt;
       const text = `position ${count(waiter.position)}, waiting for ${duration(age)}`;

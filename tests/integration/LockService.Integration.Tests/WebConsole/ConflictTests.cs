@@ -60,7 +60,7 @@ public sealed class ConflictTests(ConsoleFixture fixture)
     public async Task Ending_a_lock_delay_spares_a_new_holder()
     {
         await Ada.PostAsync($"locks/{_name}/acquire", new { ttlMs = Hour, lockDelayMs = 600_000 });
-        await Ada.DeleteAsync($"locks/{_name}");
+        await Ada.DeleteAsync($"locks/{_name}?force=true");
         await using ConsoleWindow late = await OpenDialogAsync("locks", "Force-release…");
         await using ConsoleWindow early = await OpenDialogAsync("locks", "Force-release…");
         await early.ConfirmAsync("Force-release lock", s_reason);
@@ -78,7 +78,7 @@ public sealed class ConflictTests(ConsoleFixture fixture)
     {
         await Ada.PostAsync($"elections/{_name}/campaign", new { candidate = "stuck", ttlMs = Hour });
         await using ConsoleWindow window = await OpenDialogAsync("elections", "Remove leader…");
-        await Ada.DeleteAsync($"elections/{_name}");
+        await Ada.DeleteAsync($"elections/{_name}?force=true");
         await Ada.PostAsync($"elections/{_name}/campaign", new { candidate = "successor", ttlMs = Hour });
 
         await window.ConfirmAsync("Remove leader", s_reason);
@@ -223,22 +223,6 @@ public sealed class ConflictTests(ConsoleFixture fixture)
         await window.AppliedAsync();
         JsonNode settings = (await GetAsync("queues"))["settings"]!;
         Assert.Equal((777, 3), ((int)settings["maxLength"]!, (int)settings["maxDeliveries"]!));
-    }
-
-    [Fact]
-    public async Task Saving_queue_settings_sends_all_of_them_because_an_older_instance_resets_the_omitted_ones()
-    {
-        await Ada.PutAsync($"queues/{_name}", new { maxLength = 777 });
-        await using ConsoleWindow window = await OpenDialogAsync("queues", "Settings…");
-
-        IRequest saved = await window.Page.RunAndWaitForRequestAsync(
-            () => window.ConfirmAsync("Save", ("Max deliveries", "3"), s_reason),
-            request => request.Method == "PUT"
-        );
-
-        await window.AppliedAsync();
-        JsonNode settings = (await GetAsync("queues"))["settings"]!;
-        Assert.True(JsonNode.DeepEquals(settings, JsonNode.Parse(saved.PostData!)), saved.PostData);
     }
 
     [Fact]

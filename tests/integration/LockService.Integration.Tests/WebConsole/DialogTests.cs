@@ -141,6 +141,41 @@ public sealed class DialogTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Revoking_one_of_the_holders_that_share_a_fencing_token_spares_the_others()
+    {
+        JsonNode? all = await _scene.PostAsync("semaphores", "acquire", new { limit = 3, permits = 3 });
+        foreach (string owner in (string[])["healthy-1", "stuck", "healthy-2"])
+        {
+            await _scene.WaitAsync("semaphores", owner);
+        }
+
+        await Ada.PostAsync($"semaphores/{_name}/release", new { leaseId = (string)all!["leaseId"]! });
+        await using ConsoleWindow window = await _fixture.OpenAsync($"semaphores/{_name}", Ada);
+        await window.PressAsync("Revoke permits…");
+
+        await window.Dialog.GetByLabel("stuck").CheckAsync();
+        await window.ConfirmAsync("Revoke permits", s_reason);
+
+        await Assertions.Expect(window.Main.Locator(".holder .truncated")).ToHaveTextAsync(["healthy-1", "healthy-2"]);
+    }
+
+    [Fact]
+    public async Task Partition_delay_is_shown_and_ended_without_removing_the_member()
+    {
+        JsonNode? replaced = await _scene.PostAsync("groups", "join", new { member = "worker" });
+        await Ada.PostAsync($"groups/{_name}/assignment", new { leaseId = (string)replaced!["leaseId"]!, partitions = 4 });
+        await _scene.PostAsync("groups", "join", new { member = "worker" });
+        await using ConsoleWindow window = await _fixture.OpenAsync($"groups/{_name}", Ada);
+        await window.SeeAsync("partition delay of a replaced process");
+        await window.PressAsync("End partition delay…");
+
+        await window.Dialog.GetByLabel("worker").CheckAsync();
+        await window.ConfirmAsync("End delay", s_reason);
+
+        await Assertions.Expect(window.Outcome).ToHaveTextAsync("Ended the partition delay. Afterwards: 1 member");
+    }
+
+    [Fact]
     public async Task Console_of_one_instance_on_ZooKeeper_follows_the_changes_made_through_another()
     {
         await using ZooKeeperServer zooKeeper = await ZooKeeperServer.StartNewAsync();

@@ -104,7 +104,7 @@ internal sealed class SampleData(Operator ada, ScreenshotClock clock) : IAsyncDi
     /// <summary>Gives <c>search:reindex</c> to another holder.</summary>
     internal async Task HandOverAsync()
     {
-        await ada.DeleteAsync("locks/search:reindex");
+        await ada.DeleteAsync("locks/search:reindex?force=true");
         await HoldAsync("search:reindex", "indexer-2", new { host = "batch-2" });
     }
 

@@ -161,7 +161,7 @@ public sealed class ScanTests(ConsoleFixture fixture) : IClassFixture<ConsoleFix
             }
         );
         await Ada.PostAsync("locks/delayed/acquire", new { ttlMs = Hour, lockDelayMs = 600_000 });
-        await Ada.DeleteAsync("locks/delayed");
+        await Ada.DeleteAsync("locks/delayed?force=true");
         await Ada.PostAsync("queues/jobs/enqueue", new { body = 1 });
         await Ada.PostAsync(
             "queues/jobs/dequeue",

@@ -17,7 +17,13 @@ internal sealed class Scene(Operator who, string name) : IAsyncDisposable
 
     /// <summary>Every view that reads data.</summary>
     internal IEnumerable<string> Views =>
-        ["", "waits", $"owners?owner={_owner}", .. Kinds.Select(kind => $"{kind}?prefix={name}"), .. Kinds.Select(kind => $"{kind}/{name}")];
+        [
+            "",
+            "waits",
+            $"owners?owner={_owner}",
+            .. Kinds.Select(kind => $"{kind}?prefix={name}"),
+            .. Kinds.Select(kind => $"{kind}/{name}"),
+        ];
 
     /// <summary>Creates one resource of each kind. Each has the text as its metadata, body or value.</summary>
     internal async Task CreateAllAsync(string text = "a text")

@@ -56,7 +56,7 @@ public sealed class ViewTests(ConsoleFixture fixture) : IClassFixture<ConsoleFix
     public async Task Lock_in_its_lock_delay_is_listed_with_its_whole_remaining_time()
     {
         await fixture.Ada.PostAsync("locks/zz-delayed/acquire", new { ttlMs = 600_000, lockDelayMs = 600_000 });
-        await fixture.Ada.DeleteAsync("locks/zz-delayed");
+        await fixture.Ada.DeleteAsync("locks/zz-delayed?force=true");
 
         await using ConsoleWindow window = await fixture.OpenAsync("locks?prefix=zz-delayed", fixture.Ada, Screen(1366));
 
