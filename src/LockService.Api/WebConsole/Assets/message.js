@@ -3,7 +3,7 @@
 import { orNull, pathOf, read } from "./api.js";
 import { actionButtons, tally } from "./change.js";
 import { h } from "./dom.js";
-import { reason } from "./fields.js";
+import { force, reason } from "./fields.js";
 import { duration, moment } from "./format.js";
 import { stringifyJson } from "./json.js";
 import { Page } from "./page.js";
@@ -12,7 +12,7 @@ import { Reading } from "./reading.js";
 
 /** @import { Action, Api, Label, Subject } from "../types.js" */
 
-/** @typedef {Api["QueueMessageReply"] & { asOf?: string | null }} Message */
+/** @typedef {Api["QueueMessageReply"] & { queue?: Api["QueueReply"] }} Message */
 
 /** @type {Record<string, string>} */
 export const states = { ready: "Ready", leased: "Leased", delayed: "Delayed", dead: "Dead-lettered" };
@@ -32,8 +32,9 @@ const ends = {
  * @param {string} id
  * @param {Page} view
  * @param {() => void} changed
+ * @param {(groupId: string, state: string) => void} showGroup
  */
-export function openMessage(name, id, view, changed) {
+export function openMessage(name, id, view, changed, showGroup) {
   const content = h("div", { class: "content" });
   const drawer = h("dialog", { class: "drawer", "aria-labelledby": "message-title" }, content);
   const page = new Page(content, view);
@@ -48,10 +49,10 @@ export function openMessage(name, id, view, changed) {
     async read(signal) {
       const queue = /** @type {Api["QueueReply"] | null} */ (await orNull(read(pathOf("queues", name), null, signal)));
       const message = queue && (await load(signal));
-      return message && { ...message, asOf: queue.asOf };
+      return message && { ...message, queue };
     },
     render: (message) => h("section", { class: "panel" }, factsOf(message), history(message)),
-    status: (message) => [[states[message.state].toLowerCase()]],
+    status: (message) => [[fateOf(message)]],
     changed() {
       reading.refresh();
       changed();
@@ -62,6 +63,7 @@ export function openMessage(name, id, view, changed) {
   document.body.append(drawer);
   page.open(() => [
     h("h2", { id: "message-title" }, "Message"),
+    reading.value?.blockedBy && blocked(reading.value.blockedBy),
     reading.show((message) =>
       message ? describe(message) : empty("The message no longer exists. It was acknowledged or deleted, or it expired."),
     ),
@@ -69,18 +71,52 @@ export function openMessage(name, id, view, changed) {
       "div",
       { class: "buttons", key: "buttons" },
       reading.value && actionButtons(subject, reading.value, (message) => actions(name, message)),
+      reading.value?.groupId &&
+        button("Show group", () => leave(() => showGroup(reading.value?.groupId ?? "", reading.value?.state ?? "")), { key: "group" }),
       button("Close", () => drawer.close(), { key: "close" }),
     ),
   ]);
   drawer.showModal();
+
+  /** @param {string} blocker */
+  function blocked(blocker) {
+    const open = button("Open the dead letter", () => leave(() => openMessage(name, blocker, view, changed, showGroup)));
+    return h("p", { class: "problem caveat" }, "This message waits until a dead letter of its group is redriven or deleted. ", open);
+  }
+
+  /** @param {() => void} next */
+  function leave(next) {
+    page.close();
+    next();
+  }
+}
+
+/**
+ * Whether a failure of the current delivery makes the message a dead letter.
+ * @param {Message} message
+ */
+const isLastDelivery = ({ queue, deliveryCount }) => deliveryCount >= (queue?.settings.maxDeliveries || Infinity);
+
+/**
+ * The message's state, and when it will return.
+ * @param {Message} message
+ */
+function fateOf(message) {
+  const { state, revoked, remainingMs, availableAt, queue } = message;
+  if (availableAt) return `returns at ${moment(availableAt)}`;
+  if (!revoked) return states[state].toLowerCase();
+  const left = duration(remainingMs ?? 0);
+  if (isLastDelivery(message)) return `becomes a dead letter in ${left}`;
+  return `returns in ${left}${queue?.settings.backoffMs ? ", plus the retry backoff" : ""}`;
 }
 
 /** @param {Message} message */
 const factsOf = (message) =>
   facts({
-    State: states[message.state],
+    State: [states[message.state], " ", message.revoked && chip("revoked", "bad")],
     Consumer: message.owner,
     "Held for": message.heldMs == null ? null : duration(message.heldMs),
+    "Lease ends in": message.remainingMs == null ? null : duration(message.remainingMs),
     Priority: message.priority,
     Group: message.blocksGroup ? [message.groupId, " ", chip("blocked by this message", "bad")] : message.groupId,
     "Counted deliveries": message.deliveryCount,
@@ -123,7 +159,8 @@ const history = (message) =>
  * @param {Message} message
  * @returns {(Action<Message> | false)[]}
  */
-function actions(queue, { messageId, state, version, owner = "A consumer", blocksGroup, asOf }) {
+function actions(queue, message) {
+  const { messageId, state, version, owner = "A consumer", groupId, blocksGroup } = message;
   const path = pathOf("queues", queue, "messages", messageId);
   const isLeased = state === "leased";
   return [
@@ -131,7 +168,7 @@ function actions(queue, { messageId, state, version, owner = "A consumer", block
       label: "Delete…",
       title: "Delete this message?",
       text: isLeased
-        ? `${owner} is processing this message, and will notice the deletion only when it acknowledges the message or extends the lease.`
+        ? `${owner} is processing this message, and will notice the deletion only when it acknowledges the message or extends the lease.${groupId ? " The next message of its group can start before then." : ""}`
         : `This cannot be undone.${blocksGroup ? " Its group continues without this message." : ""}`,
       fields: [reason],
       button: "Delete message",
@@ -142,11 +179,16 @@ function actions(queue, { messageId, state, version, owner = "A consumer", block
     isLeased && {
       label: "Revoke delivery…",
       title: "Revoke this delivery?",
-      text: `${owner} loses its lease, and the message is delivered again immediately. The consumer may keep working on it until it notices.`,
-      fields: [reason],
+      text: [
+        `${owner} loses its lease, and notices at its next call. So that its handler can stop first, the message stays leased `,
+        message.revoked ? `for another ${duration(message.remainingMs ?? 0)}. ` : "for one more full lease. ",
+        "The delivery then counts as failed, and the message ",
+        isLastDelivery(message) ? "becomes a dead letter." : "returns after the queue’s retry backoff.",
+      ],
+      fields: [force("Fail it now, because the consumer is dead. Otherwise its work could overlap the next delivery."), reason],
       button: "Revoke delivery",
       danger: true,
-      run: ({ reason }, send) => send("POST", `${path}/revoke`, { query: { reason, version } }),
+      run: (values, send) => send("POST", `${path}/revoke`, { query: { ...values, version } }),
       done: "Revoked the delivery.",
     },
     state === "delayed" && {
@@ -165,7 +207,10 @@ function actions(queue, { messageId, state, version, owner = "A consumer", block
       fields: [reason],
       button: "Redrive message",
       run: async (query, send) => {
-        const { body } = await send("POST", `${pathOf("queues", queue)}/redrive`, { query, body: { messageIds: [messageId], asOf } });
+        const { body } = await send("POST", `${pathOf("queues", queue)}/redrive`, {
+          query,
+          body: { messageIds: [messageId], asOf: message.queue?.asOf },
+        });
         return tally("Redrove", /** @type {Api["RedriveReply"]} */ (body).redriven, 1);
       },
     },

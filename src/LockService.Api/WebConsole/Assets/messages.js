@@ -1,15 +1,15 @@
 // The messages of a queue, and the groups that dead letters block.
 
 import { pages, pathOf } from "./api.js";
-import { changeButton, tally } from "./change.js";
+import { changeButton } from "./change.js";
 import { h } from "./dom.js";
-import { reason } from "./fields.js";
 import { counted, duration, line, moment } from "./format.js";
 import { openMessage, states } from "./message.js";
-import { button, chip, empty, log, note, panel, tabs, truncated } from "./parts.js";
-import { Reading } from "./reading.js";
+import { button, chip, empty, log, note, panel, searchField, tabs, truncated } from "./parts.js";
+import { purge, sizesOf } from "./purge.js";
+import { Reading, searchPause } from "./reading.js";
 
-/** @import { Api, Change, Child, Loaded, Subject } from "../types.js" */
+/** @import { Api, Child, EventAt, Loaded, Subject } from "../types.js" */
 
 const pageSize = 50;
 
@@ -17,7 +17,7 @@ const pageSize = 50;
 const maxBlockedGroups = 10;
 
 /**
- * The panels that list the blocked groups, and the messages in the selected state.
+ * The panels that list the blocked groups, and the messages in the selected state and group.
  * @param {string} name
  * @param {Subject<Loaded<Api["QueueReply"]>>} subject
  * @returns {(queue: Api["QueueReply"]) => Child}
@@ -25,6 +25,7 @@ const maxBlockedGroups = 10;
 export function messages(name, subject) {
   const { page } = subject;
   let state = page.query.get("state") ?? "";
+  let groupId = page.query.get("group") ?? "";
   /**
    * The cursor of each page after the first, up to the displayed page.
    * @type {string[]}
@@ -35,27 +36,36 @@ export function messages(name, subject) {
   const both = { ...subject, changed: () => [subject.changed(), reading?.refresh()] };
 
   return (queue) => {
+    // The panel opens on the first state that has messages.
     if (!Object.hasOwn(states, state)) state = Object.entries(sizesOf(queue)).find(([, size]) => size > 0)?.[0] ?? "ready";
-    reading ??= new Reading(page, (signal) => readMessages(name, { state, after: cursors.at(-1) }, signal), 3000);
-    const selected = state;
-    const canPurge = state !== "leased" && (sizesOf(queue)[state] > 0 || Boolean(reading.value?.items.length));
+    const query = { state, groupId, after: cursors.at(-1) };
+    reading ??= new Reading(page, (signal) => readMessages(name, query, signal), groupId ? searchPause : 3000);
+    const kind = `${states[state].toLowerCase()} messages`;
+    const canPurge = state !== "leased" && (cursors.length > 0 || Boolean(reading.value?.items.length));
+    const none = `No ${cursors.length > 0 ? "further " : ""}${kind}${groupId && ` in the group “${groupId}”`}.`;
     return [
       queue.blockedGroups && blockedGroups(queue.blockedGroups),
       panel(
         "Messages",
         h(
+          "form",
+          { class: "tools", key: `group ${groupId}`, onsubmit: search },
+          h("input", searchField("Group", groupId)),
+          h("button", null, "Show group"),
+          groupId && button("All groups", () => showGroup("")),
+        ),
+        h(
           "div",
-          { class: "heading" },
+          { class: "heading", key: "states" },
           tabs(states, state, choose),
           h(
             "div",
             { class: "actions" },
-            canPurge && changeButton(`Purge ${states[state].toLowerCase()} messages…`, both, (current) => purge(current, selected), true),
+            canPurge && changeButton(`Purge ${kind}…`, both, (current, signal) => purge(current, query.state, query.groupId, signal), true),
+            groupId && changeButton("Cancel group…", both, (current, signal) => purge(current, "all", query.groupId, signal), true),
           ),
         ),
-        reading.show(({ items }) =>
-          items.length > 0 ? log("Messages", items.map(row)) : empty(cursors.length > 0 ? "No further messages." : "No messages."),
-        ),
+        reading.show(({ items }) => (items.length > 0 ? log("Messages", items.map(row)) : empty(none))),
         pager(reading.value?.next),
       ),
     ];
@@ -65,14 +75,16 @@ export function messages(name, subject) {
   function blockedGroups(groups) {
     return panel(
       "Blocked groups",
-      note("The later messages of each group wait until you redrive or delete its dead letter."),
+      note(
+        "The later messages of each group wait until you redrive or delete its dead letter. Select a group to see or cancel its messages.",
+      ),
       log(
         "Blocked groups",
         groups.map(({ groupId, messageId }) =>
           h(
             "li",
             { key: groupId, class: "blocked" },
-            h("span", { class: "who" }, truncated(groupId)),
+            groupButton(groupId, "dead"),
             h("span", { class: "dim" }, "is blocked by message"),
             opener(messageId, h("code", null, messageId)),
           ),
@@ -86,7 +98,20 @@ export function messages(name, subject) {
    * Two lines, however long the message is. The first begins with the reason of the latest failure.
    * @param {Api["QueueMessageReply"]} message
    */
-  function row({ messageId, body, deliveries, enqueuedAt, blocksGroup, priority, deliveryCount, owner, heldMs }) {
+  function row({
+    messageId,
+    body,
+    deliveries,
+    enqueuedAt,
+    groupId,
+    blocksGroup,
+    blockedBy,
+    priority,
+    deliveryCount,
+    owner,
+    heldMs,
+    revoked,
+  }) {
     const why = deliveries.findLast((delivery) => delivery.reason)?.reason;
     const text = line(body).trim().slice(0, 300);
     return h(
@@ -98,10 +123,17 @@ export function messages(name, subject) {
         h("time", null, moment(enqueuedAt)),
         why && h("q", { title: why }, why.replace(/^(.{60}).{4,}(.{60})$/su, "$1 … $2")),
         blocksGroup && chip("blocks its group", "bad"),
+        blockedBy && chip("waits behind a dead letter", "waits"),
+        revoked && chip("revoked", "bad"),
         heldMs != null && h("span", { class: "who" }, "held by ", truncated(owner ?? ""), ` for ${duration(heldMs)}`),
         h("span", { class: "dim" }, `priority ${priority}, ${counted(deliveryCount, "delivery", "deliveries")}`),
       ),
-      opener(messageId, text ? h("code", null, text) : h("span", { class: "dim" }, "Blank body")),
+      h(
+        "div",
+        null,
+        groupId && groupButton(groupId, state),
+        opener(messageId, text ? h("code", null, text) : h("span", { class: "dim" }, "Blank body")),
+      ),
     );
   }
 
@@ -110,7 +142,29 @@ export function messages(name, subject) {
    * @param {Child} text
    */
   function opener(id, text) {
-    return button(text, () => openMessage(name, id, page, both.changed), { class: "plain" });
+    return button(text, () => openMessage(name, id, page, both.changed, showGroup), { class: "plain opener" });
+  }
+
+  /**
+   * @param {string} id
+   * @param {string} chosen
+   */
+  function groupButton(id, chosen) {
+    return button(truncated(id), () => showGroup(id, chosen), { class: "plain group", title: "Show only this group" });
+  }
+
+  /** @param {EventAt<HTMLFormElement>} event */
+  function search(event) {
+    event.preventDefault();
+    showGroup(event.currentTarget.querySelector("input")?.value.trim() ?? "");
+  }
+
+  /** @param {string} id */
+  function showGroup(id, chosen = state) {
+    groupId = id;
+    choose(chosen);
+    // The list is below the blocked groups, and can be out of view.
+    page.root.querySelector(".panel:has(.tools)")?.scrollIntoView({ block: "nearest" });
   }
 
   /** @param {string | null} [next] */
@@ -132,7 +186,7 @@ export function messages(name, subject) {
   function choose(chosen, path = []) {
     reading?.stop();
     [state, cursors, reading] = [chosen, path, undefined];
-    page.setQuery({ state });
+    page.setQuery({ state, group: groupId });
     page.changed();
   }
 }
@@ -140,7 +194,7 @@ export function messages(name, subject) {
 /**
  * The next page that has messages, or the empty end of the list.
  * @param {string} name
- * @param {{ state: string, after?: string }} query
+ * @param {{ state: string, groupId: string, after?: string }} query
  * @param {AbortSignal} signal
  */
 async function readMessages(name, query, signal) {
@@ -150,37 +204,3 @@ async function readMessages(name, query, signal) {
 
   return { items: [], next: null };
 }
-
-/**
- * @param {Api["QueueReply"]} queue
- * @param {string} state
- * @returns {Change<unknown> | false}
- */
-function purge(queue, state) {
-  const size = sizesOf(queue)[state];
-  return (
-    size > 0 && {
-      title: `Purge ${counted(size, `${states[state].toLowerCase()} message`)} of “${queue.name}”?`,
-      text: [
-        "This cannot be undone. Messages that arrive or change after this dialog opened are kept.",
-        state === "dead" &&
-          queue.settings.onDeadLetter === "stop" &&
-          " Groups that these dead letters block continue with their next message.",
-      ],
-      fields: [reason],
-      button: "Purge messages",
-      danger: true,
-      run: async (query, send) => {
-        const { body } = await send("POST", `${pathOf("queues", queue.name)}/purge`, { query, body: { state, asOf: queue.asOf } });
-        return tally("Purged", /** @type {Api["PurgeReply"]} */ (body).purged, size);
-      },
-    }
-  );
-}
-
-/**
- * The number of messages in each state. The panel opens on the first of these states that has messages.
- * @param {Api["QueueReply"]} queue
- * @returns {Record<string, number>}
- */
-const sizesOf = ({ deadLettered, ready, delayed, leased }) => ({ dead: deadLettered, ready, delayed, leased });

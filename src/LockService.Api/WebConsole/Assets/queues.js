@@ -79,6 +79,7 @@ export const queues = {
         "Oldest message age": queue.oldestAgeMs == null ? null : duration(queue.oldestAgeMs + performance.now() - queue.readAt),
         "Max length": count(queue.settings.maxLength),
         "Max deliveries": queue.settings.maxDeliveries || "unlimited",
+        "Max hold time": queue.settings.maxHoldMs ? duration(queue.settings.maxHoldMs) : "unlimited",
         "Retry backoff": queue.settings.backoffMs
           ? `${duration(queue.settings.backoffMs)}, doubling up to ${duration(queue.settings.maxBackoffMs)}`
           : null,
@@ -127,6 +128,14 @@ export const queues = {
           1000,
           queue.settings.maxDeliveries,
           "A message that fails this many times becomes a dead letter. 0 means unlimited.",
+        ),
+        number(
+          "maxHoldMs",
+          "Max hold time (ms)",
+          0,
+          604_800_000,
+          queue.settings.maxHoldMs ?? 0,
+          "A delivery that is older cannot extend its lease, and fails. 0 means unlimited.",
         ),
         number(
           "backoffMs",

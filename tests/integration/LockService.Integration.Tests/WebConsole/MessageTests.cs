@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using Xunit;
 
@@ -41,7 +42,7 @@ public sealed class MessageTests(ConsoleFixture fixture)
     }
 
     [Fact]
-    public async Task Revoked_delivery_goes_to_another_consumer()
+    public async Task Revocation_says_when_the_message_returns_and_a_forced_one_lets_another_consumer_have_it()
     {
         await fixture.Ada.PostAsync($"{_path}/enqueue", new { body = "a parcel" });
         await DequeueAsync("hung-worker");
@@ -53,7 +54,16 @@ public sealed class MessageTests(ConsoleFixture fixture)
         await window.Dialog.GetByLabel("Reason").FillAsync("its handler hangs");
         await window.Page.Keyboard.PressAsync("Enter");
 
-        await window.AppliedAsync();
+        await Assertions.Expect(window.Outcome).ToContainTextAsync("returns in");
+        Assert.Equal(1, (int)(await fixture.Ada.GetAsync(_path))!["leased"]!);
+
+        await window.PressInDialogAsync("Revoke delivery…");
+        await window.Dialog.GetByLabel("Fail it now").CheckAsync();
+        await window.Dialog.GetByLabel("Reason").FillAsync("it was killed");
+        await window.Page.Keyboard.PressAsync("Enter");
+
+        await ConsoleWindow.See(window.Dialog.GetByText("Revoked by an operator"));
+        Assert.Equal("a parcel", (string)(await DequeueAsync("healthy-worker"))["body"]!);
         await fixture.AuditedAsync("its handler hangs");
     }
 
@@ -91,6 +101,72 @@ public sealed class MessageTests(ConsoleFixture fixture)
         await window.ConfirmAsync("Redrive message", ("Reason", "the bank is back"));
 
         await Assertions.Expect(blocked).ToBeHiddenAsync();
+    }
+
+    [Fact]
+    public async Task Operator_finds_one_blocked_group_among_50_reads_why_and_cancels_it()
+    {
+        await using var scene = new Scene(fixture.Ada, _path["queues/".Length..]);
+        await scene.DeadLetterAsync("first build", "the compiler crashed", "repo-17");
+        await Task.WhenAll(Enumerable.Range(1, 50).Select(number => scene.EnqueueAsync($"build of {number}", $"repo-{number}")));
+        await using ConsoleWindow window = await fixture.OpenAsync($"queues?prefix={_path["queues/".Length..]}", fixture.Ada);
+        await window.SeeAsync("1 dead");
+        await window.Main.Locator(".name").ClickAsync();
+        ILocator messages = window.Main.GetByRole(AriaRole.List, new() { Name = "Messages" }).Locator("li");
+
+        await window.Main.GetByLabel("Blocked groups").GetByText("repo-17").ClickAsync();
+        await Assertions.Expect(messages).ToContainTextAsync(new Regex("the compiler crashed.*repo-17"));
+        await window.PressAsync("Ready");
+        await Assertions.Expect(messages).ToContainTextAsync("waits behind a dead letter");
+        await window.PressAsync("build of 17");
+        await window.PressInDialogAsync("Open the dead letter");
+        await ConsoleWindow.See(window.Dialog.GetByText("the compiler crashed"));
+        await window.PressInDialogAsync("Close");
+        await window.PressAsync("Cancel group…");
+        await Assertions.Expect(window.Dialog).ToContainTextAsync("1 dead-lettered, 1 ready, 0 delayed");
+        await window.ConfirmAsync("Purge messages", ("Reason", "the repository was archived"));
+
+        await Assertions.Expect(window.Outcome).ToContainTextAsync("Purged 2 messages.");
+        JsonNode queue = (await fixture.Ada.GetAsync(_path))!;
+        Assert.Equal((49, 0), ((int)queue["ready"]!, (int)queue["deadLettered"]!));
+    }
+
+    [Fact]
+    public async Task Group_is_listed_and_counted_past_empty_pages_and_a_purge_spares_the_others()
+    {
+        await fixture.Ada.PostAsync($"{_path}/enqueue", new { body = "wanted", groupId = "a&b #1" });
+        await fixture.Ada.PostAsync($"{_path}/enqueue", new { body = "other", groupId = "c" });
+        await using ConsoleWindow window = await fixture.OpenAsync(_path, fixture.Ada);
+        await window.Page.RouteAsync("**/messages?*groupId=*", route =>
+            route.Request.Url.Contains("after=", StringComparison.Ordinal)
+                ? route.ContinueAsync(new() { Url = route.Request.Url.Replace("&after=empty", "", StringComparison.Ordinal) })
+                : route.FulfillAsync(new() { ContentType = "application/json", Body = """{"items":[],"next":"empty"}""" })
+        );
+
+        await window.Main.GetByLabel("Group", new() { Exact = true }).FillAsync("a&b #1");
+        await window.PressAsync("Show group");
+
+        await Assertions.Expect(window.Main.Locator(".message code")).ToHaveTextAsync(["wanted"]);
+        await window.PressAsync("Purge ready messages…");
+        await Assertions.Expect(window.Dialog).ToContainTextAsync("Purge 1 ready message of the group “a&b #1”");
+        await window.ConfirmAsync("Purge messages", ("Reason", "it is obsolete"));
+        await window.PressAsync("All groups");
+        await Assertions.Expect(window.Main.Locator(".message code")).ToHaveTextAsync(["other"]);
+    }
+
+    [Fact]
+    public async Task Max_hold_time_is_set_and_the_history_shows_the_delivery_that_exceeded_it()
+    {
+        await fixture.Ada.PostAsync($"{_path}/enqueue", new { body = "a parcel" });
+        await using ConsoleWindow window = await fixture.OpenAsync(_path, fixture.Ada);
+        await window.PressAsync("Settings…");
+        await window.ConfirmAsync("Save", ("Max hold time", "1"), ("Reason", "handlers hang"));
+        await window.SeeAsync("1 ms");
+
+        await fixture.Ada.PostAsync($"{_path}/dequeue", new { leaseMs = 1000, waitMs = 60_000 });
+
+        await window.PressAsync("a parcel");
+        await ConsoleWindow.See(window.Dialog.GetByText("Ran out of time"));
     }
 
     private async Task<JsonNode> DequeueAsync(string owner) =>

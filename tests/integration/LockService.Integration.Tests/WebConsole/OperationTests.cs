@@ -118,7 +118,7 @@ public sealed class OperationTests(ConsoleFixture fixture)
 
         await Eventually.TrueAsync("it is resumed", async () => !(bool)(await fixture.Ada.GetAsync("queues/parcels"))!["paused"]!);
         Assert.Equal(
-            """{"maxLength":100000,"maxDeliveries":3,"backoffMs":1000,"maxBackoffMs":300000,"onDeadLetter":"stop","deduplicate":"window","deduplicationWindowMs":300000}""",
+            """{"maxLength":100000,"maxDeliveries":3,"backoffMs":1000,"maxBackoffMs":300000,"onDeadLetter":"stop","deduplicate":"window","deduplicationWindowMs":300000,"maxHoldMs":0}""",
             (await fixture.Ada.GetAsync("queues/parcels"))!["settings"]!.ToJsonString()
         );
     }
