@@ -24,8 +24,7 @@ export function field({ name, label, hint, rows, options, value, ...attributes }
         "label",
         null,
         h("input", { type: "radio", name, value: option, checked: option === value, required: true }),
-        text,
-        note && h("small", null, note),
+        h("span", null, text, " ", h("small", null, note)),
       ),
     );
     return h("fieldset", { class: "field" }, h("legend", null, label), h("div", { class: "choices" }, choices));

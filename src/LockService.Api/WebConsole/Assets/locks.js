@@ -124,13 +124,13 @@ function forceRelease(lock) {
     title: `Force-release “${name}”?`,
     text: [
       held
-        ? `The lock is taken from ${holders.length > 1 ? `the ${holders.length} holders` : "the holder"} below immediately. A holder may keep working until it notices. `
+        ? `The lock is taken from ${holders.length > 1 ? `the ${holders.length} holders below` : holders[0].owner} immediately. A holder may keep working until it notices. `
         : `The lock delay ends now instead of in ${duration(lockDelayRemainingMs ?? 0)}. The previous holder may still be working. `,
       others > 0 && `${counted(others, "other holder keeps", "other holders keep")} the lock until you force-release it again. `,
       delay > 0 && `A lock delay of ${duration(delay)} comes first, during which no waiter gets the lock. `,
       first ? `The next waiter is ${first.owner}.` : "There are no waiters.",
     ],
-    names: holders.map((holder) => holder.owner),
+    names: holders.length > 1 ? holders.map((holder) => holder.owner) : [],
     fields: [reason],
     button: "Force-release lock",
     danger: true,

@@ -185,7 +185,7 @@ function actions(queue, message) {
         "The delivery then counts as failed, and the message ",
         isLastDelivery(message) ? "becomes a dead letter." : "returns after the queue’s retry backoff.",
       ],
-      fields: [force("Fail it now, because the consumer is dead. Otherwise its work could overlap the next delivery."), reason],
+      fields: [force("Fail it now. Only for a dead consumer: a live one’s work could overlap the next delivery."), reason],
       button: "Revoke delivery",
       danger: true,
       run: (values, send) => send("POST", `${path}/revoke`, { query: { ...values, version } }),

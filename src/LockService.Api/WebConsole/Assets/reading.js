@@ -108,14 +108,15 @@ export class Reading {
     let age = this.value === undefined ? "" : "Incomplete: not everything has been read.";
     if (this.isComplete) age = `State as of ${moment(new Date(this.#readAt))}.`;
     const again = button("Refresh", () => this.refresh(), { disabled: this.#attempt !== null });
+    // Without its key, a caveat that comes or goes would make the reconciler move the content, which resets its focus and scroll position.
     if (this.error) {
       const tone = isProblem(this.error, 403) ? "denied" : "";
-      return h("p", { class: `caveat stale problem ${tone}`, role: "alert" }, messageOf(this.error), ` ${age} `, again);
+      return h("p", { class: `caveat stale problem ${tone}`, role: "alert", key: "caveat" }, messageOf(this.error), ` ${age} `, again);
     }
 
     if (this.value === undefined) return loading();
     if (this.isComplete && !isDated && !this.#isOld) return null;
-    return h("p", { class: `caveat about ${isDated ? "" : "stale"}` }, age, " ", again);
+    return h("p", { class: `caveat about ${isDated ? "" : "stale"}`, key: "caveat" }, age, " ", again);
   }
 
   /**

@@ -93,7 +93,7 @@ export const semaphores = {
           options: semaphore.holders.map((holder) => [
             holder.holderId ?? "",
             holder.owner,
-            `${counted(holder.permits, "permit")} since ${moment(holder.acquiredAt)}`,
+            `${counted(holder.permits, "permit")} since ${moment(holder.acquiredAt)}, id ${holder.holderId}`,
           ]),
         },
         reason,
