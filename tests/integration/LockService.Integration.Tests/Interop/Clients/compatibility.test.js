@@ -12,6 +12,15 @@ const repository = process.argv[2];
 const baselines = join(repository, "tests/integration/baselines");
 const current = parse(readFileSync(join(repository, "openapi.yaml"), "utf8"));
 
+const breaksIn020 = [
+  {
+    name: "a revocation names its holder, or has force=true",
+    changes: /^add paths \/v1\/(locks\/\S+ delete|elections\/\S+ delete|semaphores\/\S+\/revoke post) responses 409 /,
+    upgradeStep: /holderId/,
+  },
+  { name: "a revoked delivery keeps its lease to the end, and counts", upgradeStep: /revoked message/ },
+];
+
 /**
  * The deliberate breaks since each release. `changes` matches what the comparison reports; a break of semantics alone has none. The
  * changelog must give an upgrade step for each, which is recognized by `upgradeStep`.
@@ -25,7 +34,9 @@ const knownBreaks = {
       changes: /^\w+ paths \/v1\/queues\/\{name\} put requestBody .* default$/,
       upgradeStep: /PUT \/v1\/queues/,
     },
+    ...breaksIn020,
   ],
+  "0.1.0+65268c5a": breaksIn020,
 };
 
 /** The comparison reports every change of a pattern. These accept all that they accepted before. */
