@@ -17,7 +17,7 @@ Console.WriteLine($"renewed for {renewed.TtlMs} ms");
 
 VerifyReply verified = (await service.V1.Locks[name].Verify.PostAsync(new VerifyRequest { FencingToken = lease.FencingToken }))!;
 Console.WriteLine(verified.Valid == true ? "the token is valid" : "the token is not valid");
-await service.V1.Locks[name].DeleteAsync(request => request.QueryParameters.FencingToken = lease.FencingToken);
+await service.V1.Locks[name].DeleteAsync(request => request.QueryParameters.FencingToken = [lease.FencingToken]);
 await PrintRejectionAsync(() => service.V1.Locks[name].Renew.PostAsync(new RenewRequest { LeaseId = lease.LeaseId }));
 lease = (await service.V1.Locks[name].Acquire.PostAsync(new AcquireRequest()))!;
 await service.V1.Locks[name].Release.PostAsync(new ReleaseRequest { LeaseId = lease.LeaseId });

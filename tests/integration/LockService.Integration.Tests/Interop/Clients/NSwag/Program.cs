@@ -17,7 +17,7 @@ Console.WriteLine($"renewed for {renewed.TtlMs} ms");
 
 VerifyReply verified = await service.VerifyLockAsync(name, new VerifyRequest { FencingToken = lease.FencingToken });
 Console.WriteLine(verified.Valid ? "the token is valid" : "the token is not valid");
-await service.ForceReleaseLockAsync(name, fencingToken: lease.FencingToken, idempotency_Key: NewKey());
+await service.ForceReleaseLockAsync(name, fencingToken: [lease.FencingToken], idempotency_Key: NewKey());
 await PrintRejectionAsync(() =>
     service.RenewLockAsync(name, idempotency_Key: NewKey(), body: new RenewRequest { LeaseId = lease.LeaseId })
 );

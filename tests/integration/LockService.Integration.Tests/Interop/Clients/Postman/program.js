@@ -42,7 +42,7 @@ assert.ok(requests.length > 60);
 for (const item of requests) {
   const kind = item.request.url.path[1];
   // A revocation must name its target, so a user ticks that parameter. The example's token belongs to no holder, which gives 412.
-  const token = item.request.url.query.find(({ key }) => key === "fencingToken");
+  const token = item.name !== "Delete a semaphore" && item.request.url.query.find(({ key }) => key === "fencingToken");
   if (token) token.disabled = false;
   const { status, body } = await send(collection, item, leases[kind]);
   assert.ok(status < 300 || [404, 410].includes(status) || (token && status === 412), `${item.name}: ${JSON.stringify(body)}`);
