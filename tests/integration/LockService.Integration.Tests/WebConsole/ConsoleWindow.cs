@@ -76,6 +76,8 @@ internal sealed class ConsoleWindow(IBrowserContext context) : IAsyncDisposable
         await Assertions.Expect(Main).Not.ToContainTextAsync("Loading…");
     }
 
+    internal Task ScrollToEndAsync() => Page.EvaluateAsync("scrollTo(0, document.documentElement.scrollHeight)");
+
     /// <summary>Waits until the view has this text somewhere.</summary>
     internal Task SeeAsync(string text) => See(Main.GetByText(text).First);
 

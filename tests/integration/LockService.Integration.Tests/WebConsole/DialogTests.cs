@@ -194,7 +194,7 @@ public sealed class DialogTests : IAsyncDisposable
             new() { BaseURL = shown.Address.ToString() }
         );
         await window.SeeAsync("60 folders");
-        await window.Page.Keyboard.PressAsync("End");
+        await window.ScrollToEndAsync();
         await window.SeeAsync("vacuum");
 
         await client.PostAsync("locks/vacuum/release", new { leaseId = (string)vacuum!["leaseId"]! });
@@ -243,7 +243,7 @@ public sealed class DialogTests : IAsyncDisposable
         await window.AppliedAsync();
     }
 
-    private Task HoldAsync(string kind, object request) =>
+    private Task<JsonNode?[]> HoldAsync(string kind, object request) =>
         Task.WhenAll(Enumerable.Range(0, 110).Select(_ => _scene.PostAsync(kind, "acquire", request)));
 
     private async Task ChangeAsync(string kind)

@@ -51,6 +51,22 @@ public sealed class ReadingTests(ConsoleFixture fixture) : IClassFixture<Console
     }
 
     [Fact]
+    public async Task Error_that_comes_and_goes_leaves_the_focus_on_its_row()
+    {
+        await fixture.Ada.PutAsync($"counters/{_name}", new { value = 1 });
+        await using ConsoleWindow window = await fixture.OpenAsync($"counters?prefix={_name}", fixture.Ada);
+        ILocator name = window.Main.Locator(".name");
+        await name.FocusAsync();
+
+        await window.Page.RouteAsync("**/v1/counters?*", route => route.FulfillAsync(new() { Status = 500 }));
+        await window.SeeAsync("returned 500");
+        await window.Page.UnrouteAllAsync();
+
+        await Assertions.Expect(window.Main).Not.ToContainTextAsync("returned 500");
+        await Assertions.Expect(name).ToBeFocusedAsync();
+    }
+
+    [Fact]
     public async Task Open_message_follows_its_changes()
     {
         await using var scene = new Scene(fixture.Ada, _name);

@@ -36,7 +36,7 @@ public sealed class ScanTests(ConsoleFixture fixture) : IClassFixture<ConsoleFix
         await using ConsoleWindow window = await fixture.OpenAsync("counters?prefix=flat-&level=one", Ada);
         await window.SeeAsync("200+");
 
-        await window.Page.Keyboard.PressAsync("End");
+        await window.ScrollToEndAsync();
 
         await window.SeeAsync("flat-z/");
     }
@@ -52,7 +52,7 @@ public sealed class ScanTests(ConsoleFixture fixture) : IClassFixture<ConsoleFix
         await window.Page.Clock.FastForwardAsync("01:00");
 
         await window.SeeAsync("150 as of");
-        await window.Page.Keyboard.PressAsync("End");
+        await window.ScrollToEndAsync();
         await window.SeeAsync("777");
     }
 
