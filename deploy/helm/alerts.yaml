@@ -149,14 +149,15 @@ groups:
           summary: "The oldest message of a queue is {{ $value | humanizeDuration }} old. The console's overview shows which."
           runbook_url: docs/operations/troubleshooting.md#queuebehind
 
+      # By default, a dead letter stops its group until an operator acts.
       - alert: DeadLetters
         expr: |-
           sum by (job, namespace) (max by (job, namespace, name) (lockservice_queues_dead{job="lockservice"}))
           > 0 # deadLetters
         keep_firing_for: 2m
-        labels: { severity: info }
+        labels: { severity: warning }
         annotations:
-          summary: "The number of dead letters is {{ $value | printf `%.0f` }}. The console's overview shows their queues."
+          summary: "The number of dead letters is {{ $value | printf `%.0f` }}. They can block their groups. The console's overview shows their queues."
           runbook_url: docs/operations/troubleshooting.md#deadletters
 
       - alert: StoreFillsUp

@@ -4,7 +4,7 @@ using Xunit;
 
 namespace LockService.Integration.Tests.Deploy;
 
-/// <summary>Runs the runbook's search on the logs of two instances.</summary>
+/// <summary>Runs the runbook's commands.</summary>
 public sealed class RunbookTests
 {
     private const int Grants = 30;
@@ -20,6 +20,10 @@ public sealed class RunbookTests
 
         await Shell.RunAsync("handovers.sh", [.. pair.Instances.Select(instance => string.Join('\n', instance.AuditTail()))]);
     }
+
+    [Fact]
+    public Task Commands_clear_a_blocked_group_a_hung_handler_a_stuck_lock_and_a_stuck_permit() =>
+        Shell.RunAsync("runbook-commands.sh", Lockctl.Path);
 
     private static async Task TakeTurnsAsync(InstancePair pair, int instance)
     {
