@@ -98,10 +98,15 @@ public sealed class PurgeOrderTests
         });
 
     [Fact]
-    public Task Other_groups_are_delivered_without_a_stall_while_a_long_blocked_group_is_purged() =>
+    public Task Other_groups_are_delivered_without_a_stall_while_a_long_blocked_group_is_purged() => DeliverDuringPurgeAsync(16_384);
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public Task Other_groups_are_delivered_without_a_stall_while_a_group_of_99000_messages_is_purged() => DeliverDuringPurgeAsync(99_000);
+
+    private static Task DeliverDuringPurgeAsync(int count) =>
         Scenario.RunAsync(async cluster =>
         {
-            const int count = 16 * 1_024;
             VirtualNetwork network = cluster.NewNetwork();
             await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
             QueueRecipe queues = instance.Queues;

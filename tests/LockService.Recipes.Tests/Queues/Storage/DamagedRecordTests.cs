@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using LockService.Recipes.Queues;
 using LockService.Recipes.Queues.Storage;
 using LockService.Simulation.Scenarios;
 using LockService.Store;

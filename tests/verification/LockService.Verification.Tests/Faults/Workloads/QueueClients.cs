@@ -247,7 +247,12 @@ internal sealed class QueueClients(string name, bool stopsGroups, ServiceCaller 
                 return;
             case 7 when stopsGroups:
                 _checker.RejectingForRedrive(delivery);
-                Reply? rejected = await caller.PostAsync(instance, Path("nack"), new { leaseIds = Lease(message), outcome = "rejected" });
+                Reply? rejected = await caller.PostAsync(
+                    instance,
+                    Path("nack"),
+                    new { leaseIds = Lease(message), outcome = "rejected" },
+                    hangUp: CancellationToken.None
+                );
                 Count("unresolved", when: caller.Judge(rejected, $"Rejection in {name}", 410) == CallOutcome.Unknown);
                 return;
             case 7:
