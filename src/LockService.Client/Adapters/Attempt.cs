@@ -71,6 +71,6 @@ internal readonly struct Attempt(Func<TimeSpan?, CancellationToken, Task<LeaseHa
     {
         Task<T> task = attempt.AsTask();
         Blocking.Wait(task, logger);
-        return task.Result;
+        return task.GetAwaiter().GetResult();
     }
 }
