@@ -51,13 +51,13 @@ public sealed class WriteIsolationTests
         });
 
     [Fact]
-    public Task Published_value_full_ack_and_new_work_stay_behind_the_backlog() =>
+    public Task Published_value_full_ack_and_large_enqueue_stay_behind_the_backlog() =>
         Scenario.RunAsync(async cluster =>
         {
             CoordinationInstance instance = (await StartAsync(cluster, count: 1))[0];
             string loader = Assert.IsType<OnceResult.Loader>(await instance.Once.GetAsync("o", s_try, default)).Grant.LeaseId;
             byte[] value = Encoding.UTF8.GetBytes($"\"{new string('x', 50_000)}\"");
-            string[] deliveries = await LeaseMessagesAsync(instance, "q", 10);
+            string[] deliveries = await LeaseMessagesAsync(instance, "q", 90);
             Task backlog = FormBacklogAsync(instance, CommitPipeline.MaxBatchOperations, bytes: 0, batches: 20);
 
             int[] roundTrips = await Task.WhenAll(
@@ -65,7 +65,7 @@ public sealed class WriteIsolationTests
                     instance.Once.PublishAsync("o", loader, value, s_try.Ttl, null, default)
                 ),
                 CountRoundTripsAsync(cluster, RequestClass.Ack, () => instance.Queues.AckAsync("q", deliveries, default)),
-                CountRoundTripsAsync(cluster, RequestClass.NewWork, () => instance.Counters.IncrementAsync("c", new(), default))
+                CountRoundTripsAsync(cluster, RequestClass.NewWork, () => EnqueueAsync(instance, "q", 30))
             );
 
             Assert.All(roundTrips, taken => Assert.InRange(taken, 15, 25));
@@ -107,21 +107,26 @@ public sealed class WriteIsolationTests
             await backlog;
         });
 
-    /// <summary>The grant has waited for so long that it is renewed before the response.</summary>
     [Fact]
-    public Task Acquire_waits_behind_the_backlog_only_once() =>
+    public Task Increment_waiter_and_expiry_overtake_a_long_backlog() =>
         Scenario.RunAsync(async cluster =>
         {
             CoordinationInstance instance = (await StartAsync(cluster, count: 1))[0];
-            await AcquireAsync(instance, "first");
-            Task before = FormBacklogAsync(instance, CommitPipeline.MaxBatchOperations, bytes: 0, batches: 35);
+            RequestContext.Current = new("bystander");
+            await IncrementAsync();
+            AcquireOptions dead = s_try with { Ttl = 20 * s_roundTrip };
+            await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", dead, default));
+            Task backlog = FormBacklogAsync(instance, CommitPipeline.MaxBatchOperations, bytes: 0);
 
-            Task<int> acquire = CountRoundTripsAsync(cluster, RequestClass.NewWork, () => AcquireAsync(instance, "l"));
-            await cluster.PassAsync(10 * s_roundTrip);
-            Task behind = FormBacklogAsync(instance, CommitPipeline.MaxBatchOperations, bytes: 0, batches: 35);
+            Task<int> waiter = CountRoundTripsAsync(cluster, RequestClass.NewWork, () =>
+                TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", s_wait, default))
+            );
 
-            Assert.InRange(await acquire, 30, 40);
-            await Task.WhenAll(before, behind);
+            Assert.InRange(await CountRoundTripsAsync(cluster, RequestClass.NewWork, IncrementAsync), 1, 3);
+            Assert.InRange(await waiter, 20, 25);
+            await backlog;
+
+            Task IncrementAsync() => instance.Counters.IncrementAsync("c", new(), default);
         });
 
     /// <summary>As many clients as the load shedder admits send real batches, and retry after a failure.</summary>
@@ -236,7 +241,7 @@ public sealed class WriteIsolationTests
         await cluster.PassAsync(TimeSpan.FromSeconds(3));
 
         // A pipeline's first write creates its sequence znode, and the first large write measures the limit on a request.
-        await Task.WhenAll(instances.Select(instance => FormBacklogAsync(instance, operations: 1, bytes: 300_000, batches: 4)));
+        await Task.WhenAll(instances.Select(instance => FormBacklogAsync(instance, operations: 1, bytes: 300_000, batches: 4 )));
         return instances;
     }
 

@@ -31,10 +31,10 @@ internal sealed class RequestBytesLimiter(TimeSpan queueTime)
     private const int ParsedBytesDivisor = 64;
 
     /// <summary>
-    /// An ack is one write however many messages it has, so it counts as at most this many ids. A client then has about as many full acks in
-    /// progress as dequeues. With fewer, its acks would time out here; more would only lengthen the backlog of writes.
+    /// An ack is one write however many messages it has, so it counts as at most this many ids. A client then has about 115 full acks in
+    /// progress. With fewer, the acks of 400 consumers time out here. With more, they time out in the backlog of writes that they form.
     /// </summary>
-    private const int MaxIdsOfAck = 5;
+    private const int MaxIdsOfAck = 8;
 
     internal FairLimiter Holders { get; } = new(4 * BytesOfOneClient, BytesOfOneClient);
 

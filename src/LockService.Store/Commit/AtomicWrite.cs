@@ -21,11 +21,16 @@ internal sealed class AtomicWrite(string resource, string? account)
     /// </summary>
     internal const int AssumedPreviousBytes = 256;
 
-    /// <summary>The limits of <see cref="MayOvertake"/>: enough for a release that grants a dozen shared leases, or an ack of three messages.</summary>
+    /// <summary>Enough for a release that grants a dozen shared leases.</summary>
     private const int MaxHolderOperations = 100;
 
-    private const int MaxAckOperations = 8;
-    private const int MaxOvertakingBytes = 32 * 1024;
+    /// <summary>Enough for about three messages.</summary>
+    private const int MaxUrgentAckOperations = 8;
+
+    /// <summary>Enough for an acquire, an expiry with its handover, or about ten messages.</summary>
+    private const int MaxSmallOperations = 25;
+
+    private const int MaxSmallBytes = 32 * 1024;
 
     private readonly List<WriteOperation> _operations = [];
     private List<(int Operation, WriteAttachment Attachment)>? _attachments;
@@ -49,19 +54,22 @@ internal sealed class AtomicWrite(string resource, string? account)
     /// <summary>The class of the request that the write serves.</summary>
     internal RequestClass Class { get; init; } = RequestContext.Current.Class;
 
-    /// <summary>Whether the write may bypass a backlog of other writes (<see cref="CommitPipelines"/>).</summary>
+    /// <summary>Whether this is a holder's write that overtakes any backlog (<see cref="CommitPipelines"/>).</summary>
     /// <remarks>
     /// The writes that overtake must not form a long backlog themselves. Admission bounds the lease ids of a client's extensions, but not
     /// those of its acks, nor the bytes of its published values.
     /// </remarks>
-    internal bool MayOvertake =>
+    internal bool IsUrgent =>
         Class switch
         {
             RequestClass.Extension => true,
-            RequestClass.Holder => _operations.Count <= MaxHolderOperations && Bytes <= MaxOvertakingBytes,
-            RequestClass.Ack => _operations.Count <= MaxAckOperations && Bytes <= MaxOvertakingBytes,
+            RequestClass.Holder => _operations.Count <= MaxHolderOperations && Bytes <= MaxSmallBytes,
+            RequestClass.Ack => _operations.Count <= MaxUrgentAckOperations && Bytes <= MaxSmallBytes,
             _ => false,
         };
+
+    /// <summary>Whether the write overtakes a long backlog even if it is not urgent.</summary>
+    internal bool IsSmall => _operations.Count <= MaxSmallOperations && Bytes <= MaxSmallBytes;
 
     /// <summary>If true, no quota rejects the write, regardless of the classes of its operations. Its usage is still counted.</summary>
     internal bool IsExempt { get; init; }

@@ -67,7 +67,7 @@ public sealed class RequestBytesLimiterTests : IAsyncLifetime
 
     /// <summary>No response starts, so each request that is admitted keeps its slot like a request that waits for the store.</summary>
     [Fact]
-    public async Task Full_acks_have_about_as_many_slots_as_dequeues_and_delay_no_batch_renewal_of_their_client()
+    public async Task About_115_full_acks_are_admitted_and_delay_no_batch_renewal_of_their_client()
     {
         const int bytesOfId = 70;
         using var disconnect = new CancellationTokenSource();
@@ -76,10 +76,10 @@ public sealed class RequestBytesLimiterTests : IAsyncLifetime
 
         Assert.True(await Eventually.CompletesAsync("the renewal is admitted", AdmitAsync(RequestClass.Holder, leaseIds: 50)));
 
-        await Eventually.TrueAsync("the acks are admitted", () => Volatile.Read(ref acks) >= 0.9 * LoadSheddingFilter.SlotsOfOneCaller);
+        await Eventually.TrueAsync("the acks are admitted", () => Volatile.Read(ref acks) >= 110);
         await disconnect.CancelAsync();
         await flood;
-        Assert.InRange(acks, 0, LoadSheddingFilter.SlotsOfOneCaller);
+        Assert.InRange(acks, 110, 120);
 
         async Task AckAsync()
         {
