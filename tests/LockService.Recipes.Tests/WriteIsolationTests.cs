@@ -241,12 +241,17 @@ public sealed class WriteIsolationTests
         await cluster.PassAsync(TimeSpan.FromSeconds(3));
 
         // A pipeline's first write creates its sequence znode, and the first large write measures the limit on a request.
-        await Task.WhenAll(instances.Select(instance => FormBacklogAsync(instance, operations: 1, bytes: 300_000, batches: 4 )));
+        await Task.WhenAll(instances.Select(instance => FormBacklogAsync(instance, operations: 1, bytes: 300_000, batches: 4)));
         return instances;
     }
 
     /// <summary>Submits writes that wait for as long as it takes. Each fills a batch if it has 400 operations, or over 256 KiB.</summary>
-    private static Task FormBacklogAsync(CoordinationInstance instance, int operations, int bytes, int batches = BacklogBatches)
+    private static Task<CommitResult[]> FormBacklogAsync(
+        CoordinationInstance instance,
+        int operations,
+        int bytes,
+        int batches = BacklogBatches
+    )
     {
         AtomicWrite write = new AtomicWrite("/backlog") { IsExempt = true }.Touch("/backlog", new byte[bytes]);
         while (write.Operations.Count < operations)
