@@ -2,6 +2,7 @@ using LockService.Recipes;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Commit;
+using LockService.Store.Requests;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
@@ -76,24 +77,30 @@ public sealed class CommitPipelinesTests(ZooKeeperFixture zookeeper) : IClassFix
         instance.Proxy.Resume();
     }
 
+    /// <summary>Small writes fill the first pipeline and the third, which also takes up to one batch out of its queue.</summary>
     [Fact]
-    public async Task Writes_beyond_20000_pending_are_rejected_at_once_and_not_applied()
+    public async Task Small_writes_beyond_40000_pending_are_rejected_at_once_and_not_applied_but_leave_room_for_holders()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         Task<CommitResult> first = await StallAsync(instance);
-        Task<CommitResult>[] waiting = [.. Enumerable.Range(0, 20_000).Select(_ => CommitAsync(instance, Check()))];
 
-        await Assert.ThrowsAsync<StoreUnavailableException>(() => CommitAsync(instance, Creation("/refused")));
+        ILookup<bool, Task<CommitResult>> byRejection = Enumerable
+            .Range(0, 40_500)
+            .Select(_ => CommitAsync(instance, new AtomicWrite("/warm").Touch("/warm")))
+            .ToLookup(write => write.IsCompleted);
+        Task<CommitResult> renewal = CommitAsync(instance, new AtomicWrite("/first") { Class = RequestClass.Holder }.Touch("/first"));
 
+        Task<CommitResult>[] waiting = [.. byRejection[false]];
+        Assert.InRange(waiting.Length, 40_000, 40_000 + CommitPipeline.MaxBatchOperations);
+        Assert.All(byRejection[true], write => Assert.IsType<StoreUnavailableException>(write.Exception?.InnerException));
         instance.Proxy.Resume();
         CommitResult[] results = await Eventually.CompletesAsync(
             "the waiting calls complete",
-            Task.WhenAll(waiting),
+            Task.WhenAll([first, renewal, .. waiting]),
             TimeSpan.FromMinutes(2)
         );
-        await first;
         Assert.All(results, result => Assert.True(result.Committed));
-        Assert.Null(await instance.Direct.ExistsAsync("/refused"));
+        Assert.Equal(waiting.Length, (await instance.Direct.ExistsAsync("/warm"))!.Value.Version);
         Assert.True((await instance.CommitAsync(Creation("/again"))).Committed);
     }
 
