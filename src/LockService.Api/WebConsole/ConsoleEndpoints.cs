@@ -1,8 +1,10 @@
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using LockService.Api.Access;
 using LockService.Api.Http;
 using LockService.Api.Principals;
+using LockService.Api.Responses;
 using LockService.Api.Settings;
 using Microsoft.AspNetCore.Http.HttpResults;
 
@@ -47,13 +49,14 @@ internal static class ConsoleEndpoints
             ? TypedResults.Redirect("~/console")
             : TypedResults.NotFound();
 
-    private static JsonHttpResult<ConsolePrincipal> GetPrincipal(HttpContext context, ResourceKinds kinds)
+    private static BufferedJson GetPrincipal(HttpContext context, ResourceKinds kinds)
     {
         // Only a permission on all names of a kind matches the empty name.
         bool isRestricted =
             context.Caller?.Permissions is { } permissions
             && kinds.All.Any(kind => permissions.AllowSome(Verb.Read, kind) && !permissions.Allow(Verb.Read, kind, ""));
-        return TypedResults.Json(new ConsolePrincipal(context.Principal, isRestricted), ConsoleJson.Default.ConsolePrincipal);
+        var principal = new ConsolePrincipal(context.Principal, isRestricted);
+        return new(StatusCodes.Status200OK, JsonSerializer.SerializeToUtf8Bytes(principal, ConsoleJson.Default.ConsolePrincipal));
     }
 
     private static Results<FileContentHttpResult, NotFound, RedirectHttpResult> GetPage(HttpContext context)
