@@ -255,8 +255,8 @@ internal sealed class LeaseExpiryTable(
     /// <remarks>
     /// <see cref="Remaining"/> counts from when this instance first saw the version, which can be almost a TTL after its write. The
     /// instance that wrote the version expires the lease sooner, and this value estimates when. It must not decide anything, because it
-    /// rests on a wall clock. A lease that outlives the estimate has probably lost its writer, so this instance's countdown applies again.
-    /// The only instance of an embedded store needs no estimate.
+    /// rests on a wall clock. The writer needs a moment to end the lease. A lease that outlives the estimate by longer has probably lost its
+    /// writer, so this instance's countdown applies again. The only instance of an embedded store needs no estimate.
     /// </remarks>
     internal TimeSpan? RemainingForDisplay(string path)
     {
@@ -269,9 +269,13 @@ internal sealed class LeaseExpiryTable(
 
             long now = clock.GetTimestamp();
             long end = CountdownEnd(lease);
-            if (lease.EstimatedEnd is { } estimate && !options.IsSoleInstance && AfterOutages(lease, estimate) > now)
+            if (lease.EstimatedEnd is { } estimate && !options.IsSoleInstance)
             {
-                end = Math.Min(end, AfterOutages(lease, estimate));
+                long endAtWriter = AfterOutages(lease, estimate);
+                if (now < endAtWriter + Ticks(s_reminderDelay))
+                {
+                    end = Math.Min(end, endAtWriter);
+                }
             }
 
             return clock.GetElapsedTime(now, Math.Max(now, end));

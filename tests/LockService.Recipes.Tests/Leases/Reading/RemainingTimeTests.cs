@@ -52,6 +52,23 @@ public sealed class RemainingTimeTests
         });
 
     [Fact]
+    public Task Shown_time_does_not_jump_up_while_a_living_writer_expires_the_lease() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance writer = cluster.StartDistant(1, 20)[0];
+            await TestInstances.GrantedAsync(writer.Locks.AcquireAsync("l", s_options, default));
+            await cluster.PassAsync(s_options.Ttl - TimeSpan.FromSeconds(20));
+            CoordinationInstance late = cluster.Start();
+            await cluster.PassAsync(TimeSpan.FromSeconds(19));
+
+            while (await late.Locks.GetAsync("l", default) is { Holders: [var holder] })
+            {
+                Assert.InRange(holder.Remaining!.Value.TotalSeconds, 0, 2);
+                await cluster.PassAsync(TimeSpan.FromMilliseconds(10));
+            }
+        });
+
+    [Fact]
     public Task Lease_that_outlives_its_killed_writer_shows_the_countdown_that_will_end_it() =>
         Scenario.RunAsync(async cluster =>
         {
