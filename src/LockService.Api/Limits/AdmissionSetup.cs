@@ -24,7 +24,8 @@ internal static class AdmissionSetup
         builder.Services.AddSingleton(services => new RequestBytesLimiter(queueTime: StoreDeadlineOf(services)));
         builder.Services.AddSingleton(services => new LoadSheddingFilter(
             services.GetRequiredService<CoordinationInstance>(),
-            queueTime: StoreDeadlineOf(services) / 2
+            queueTime: StoreDeadlineOf(services) / 2,
+            largeQueueTime: StoreDeadlineOf(services)
         ));
 
         static TimeSpan StoreDeadlineOf(IServiceProvider services) =>

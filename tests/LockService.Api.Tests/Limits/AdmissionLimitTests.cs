@@ -178,7 +178,11 @@ public sealed class AdmissionLimitTests : IAsyncDisposable
             {
                 QueueTime = TimeSpan.Zero,
             })
-            .AddSingleton(provider => new LoadSheddingFilter(provider.GetRequiredService<CoordinationInstance>(), TimeSpan.Zero));
+            .AddSingleton(provider => new LoadSheddingFilter(
+                provider.GetRequiredService<CoordinationInstance>(),
+                TimeSpan.Zero,
+                TimeSpan.Zero
+            ));
 
     private T Get<T>()
         where T : notnull => Service.Services.GetRequiredService<T>();

@@ -79,13 +79,13 @@ public sealed class LoadSheddingFilterTests
     }
 
     [Fact]
-    public async Task Large_enqueues_that_wait_for_slots_do_not_delay_their_clients_other_requests()
+    public async Task Large_enqueues_wait_longer_than_other_requests_may_and_do_not_delay_them()
     {
-        await using InProcessService service = await StartAsync("", Timeout.InfiniteTimeSpan);
+        await using InProcessService service = await StartAsync("", TimeSpan.Zero);
         var filter = service.Services.GetRequiredService<LoadSheddingFilter>();
         var store = new TaskCompletionSource<object?>(TaskCreationOptions.RunContinuationsAsynchronously);
         RequestContext.Current = new("producer");
-        Task[] enqueues = [.. Enumerable.Range(0, 180).Select(_ => ServeAsync(extraSlots: 10))];
+        Task<object?>[] enqueues = [.. Enumerable.Range(0, 180).Select(_ => ServeAsync(extraSlots: 10))];
         int slotsOfEnqueues = filter.Limiter.Used;
 
         Task[] others = [.. Enumerable.Range(0, 40).Select(_ => ServeAsync(extraSlots: 0))];
@@ -93,9 +93,10 @@ public sealed class LoadSheddingFilterTests
         Assert.Equal(others.Length, filter.Limiter.Used - slotsOfEnqueues);
         Assert.Equal(13 * 11, slotsOfEnqueues);
         store.SetResult(null);
-        await Task.WhenAll([.. enqueues, .. others]);
+        await Task.WhenAll(others);
+        Assert.All(await Task.WhenAll(enqueues), Assert.Null);
 
-        Task ServeAsync(int extraSlots)
+        Task<object?> ServeAsync(int extraSlots)
         {
             var context = new DefaultHttpContext();
             context.SetEndpoint(new Endpoint(requestDelegate: null, new(new ExtraSlotsMetadata(_ => extraSlots)), displayName: null));
@@ -148,7 +149,11 @@ public sealed class LoadSheddingFilterTests
 
     private static Task<InProcessService> StartAsync(string zooKeeper, TimeSpan queueTime) =>
         InProcessService.StartOnAsync(zooKeeper, [], secure: null, services =>
-            services.AddSingleton(provider => new LoadSheddingFilter(provider.GetRequiredService<CoordinationInstance>(), queueTime))
+            services.AddSingleton(provider => new LoadSheddingFilter(
+                provider.GetRequiredService<CoordinationInstance>(),
+                queueTime,
+                largeQueueTime: Timeout.InfiniteTimeSpan
+            ))
         );
 
     private static async Task<LimiterSlot[]> OccupyAsync(InProcessService service, int count)
