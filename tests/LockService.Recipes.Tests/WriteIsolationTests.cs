@@ -74,17 +74,24 @@ public sealed class WriteIsolationTests
 
     /// <summary>Each of the 4,000 leases is a small write of a holder. In one pipeline, they would take 10 round trips.</summary>
     [Fact]
-    public Task Renewal_waits_for_half_of_the_writes_of_large_batch_renewals() =>
+    public Task Renewal_extension_and_handover_wait_for_half_of_the_writes_of_large_batch_renewals() =>
         Scenario.RunAsync(async cluster =>
         {
             CoordinationInstance instance = (await StartAsync(cluster, count: 1))[0];
             string lease = await AcquireAsync(instance, "l");
+            string released = await AcquireAsync(instance, "m");
+            Task waiter = TestInstances.GrantedAsync(instance.Locks.AcquireAsync("m", s_wait, default));
+            string[] deliveries = await LeaseMessagesAsync(instance, "q", 90);
             RequestContext.Current = new("flooder") { Class = RequestClass.Holder };
             Task backlog = FormBacklogAsync(instance, operations: 1, bytes: 0, batches: 4_000);
 
-            int roundTrips = await CountRoundTripsAsync(cluster, RequestClass.Holder, () => RenewAsync(instance, lease));
+            int[] roundTrips = await Task.WhenAll(
+                CountRoundTripsAsync(cluster, RequestClass.Holder, () => RenewAsync(instance, lease)),
+                CountRoundTripsAsync(cluster, RequestClass.Holder, () => Task.WhenAll(ReleaseAsync(instance, released), waiter)),
+                CountRoundTripsAsync(cluster, RequestClass.Extension, () => instance.Queues.ExtendAsync("q", deliveries, null, default))
+            );
 
-            Assert.InRange(roundTrips, 1, 7);
+            Assert.All(roundTrips, taken => Assert.InRange(taken, 1, 7));
             await backlog;
         });
 
