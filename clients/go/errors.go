@@ -194,6 +194,10 @@ func parseProblem(baseURL string, response response) *Error {
 		// This field contains lease ids, and errors end up in logs.
 		delete(fields, "lost")
 		result.Problem, _ = json.Marshal(fields)
+	} else if status == 414 || status == 431 || (status == 400 && len(body) == 0) {
+		// The service's web server rejects malformed HTTP without a body, and would reject a retry too.
+		result.Code = "invalid-request"
+		result.Detail = "the request's URL or headers are too large, or a name has U+0000; check names, reason and token"
 	}
 	if seconds, err := strconv.Atoi(response.header.Get("Retry-After")); err == nil && result.RetryAfter == 0 {
 		result.RetryAfter = time.Duration(seconds) * time.Second

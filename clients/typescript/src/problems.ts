@@ -103,6 +103,12 @@ export function isWaitTimeout({ code }: Schemas["Problem"]): boolean {
 /** Reads an error response. One from a proxy has no problem details, but may have a `Retry-After` header. */
 export function parseProblem(baseUrl: string, response: CompleteResponse): Schemas["Problem"] {
   const { status } = response;
+  // The service's web server rejects malformed HTTP without a body, and would reject a retry too.
+  if (!hasProblemType(response) && (status === 414 || status === 431 || (status === 400 && response.body.length === 0))) {
+    const detail = "The request's URL or headers are too large, or a name has U+0000. Check names, reason and token.";
+    return clientProblem("invalid-request", detail, status);
+  }
+
   const detail = `The response from ${baseUrl} had status ${status} and did not come from LockService.`;
   const fromProxy = clientProblem(`http-${status}`, `${detail} Check the URL and any proxy in between.`, status);
   const problem = { ...fromProxy, ...problemDetails(response) };

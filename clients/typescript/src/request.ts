@@ -144,9 +144,9 @@ export function resourcePath(kind: string, name: string, operation?: string): st
 }
 
 export function pathSegment(parameter: string, value: string): string {
-  // URL normalization would turn the first three into a different path. The web server rejects the others without problem details.
-  if (["", ".", ".."].includes(checkString(parameter, value)) || value.includes("\0") || value.length > 1_000) {
-    throw new TypeError(`"${value.slice(0, 200)}" is not a valid ${parameter}.`);
+  // URL normalization would turn these into a different path.
+  if (["", ".", ".."].includes(checkString(parameter, value))) {
+    throw new TypeError(`"${value}" is not a valid ${parameter}.`);
   }
 
   return encodeURIComponent(value);

@@ -109,7 +109,9 @@ internal sealed record CallResult(long SentAt, Problem? Problem, byte[] Body, Ht
     {
         bool isProblemJson = response.Content.Headers.ContentType?.MediaType == "application/problem+json";
         Problem? problem = isProblemJson ? Problems.TryRead(body) : null;
-        problem ??= NotFromService(instance, (int)response.StatusCode);
+        int status = (int)response.StatusCode;
+        bool isMalformed = status is 414 or 431 || (status == 400 && body.Length == 0);
+        problem ??= isMalformed ? LocalProblems.Malformed(status) : NotFromService(instance, status);
         return problem.RetryAfterMs is null && response.Headers.RetryAfter is { } after
             ? problem with
             {

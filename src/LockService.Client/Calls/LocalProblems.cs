@@ -36,6 +36,14 @@ internal static class LocalProblems
         return problem with { RetryAfterMs = last.RetryAfterMs };
     }
 
+    /// <summary>The service's web server rejects malformed HTTP without a body, and would reject a retry too.</summary>
+    internal static Problem Malformed(int status)
+    {
+        const string Detail = "The request's URL or headers are too large, or a name has U+0000. Check names, reason and token.";
+        const string Code = ErrorCodes.InvalidRequest;
+        return Create($"/problems/{Code}", "The request is malformed or out of range", status, Code, Detail);
+    }
+
     internal static Problem Unreachable(string detail, int status = 0) =>
         Create(NoPage, "The service cannot be reached", status, LockServiceException.Unreachable, detail);
 

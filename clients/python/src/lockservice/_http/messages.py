@@ -106,6 +106,10 @@ class Response:
         if details := self._problem_details():
             details.pop("lost", None)  # This field contains lease ids, which are secrets, and errors are often logged.
             return error_from_problem(problem | details)
+        if self.status in (414, 431) or (self.status == 400 and not self.body):
+            # The service's web server rejects malformed HTTP without a body, and would reject a retry too.
+            detail = "The request's URL or headers are too large, or a name has U+0000. Check names, reason and token."
+            return ServiceError({**problem, "code": "invalid-request", "detail": detail})
         # A proxy's status says nothing about the request, which the service may have applied.
         detail = (
             f"The response from {base_url} had status {self.status} and did not come from LockService. "
@@ -158,9 +162,8 @@ def lease_request(path: str, body: object, wait: float) -> Request:
 def path_segment(name: str) -> str:
     if not isinstance(name, str):
         raise TypeError(f"A name must be a string, but is {name!r}.")
-    # URL normalization would change the first three. The web server rejects the others without problem details.
-    if name in ("", ".", "..") or "\0" in name or len(name) > 1000:
-        raise ValueError(f"{name[:200]!r} is not a valid name.")
+    if name in ("", ".", ".."):
+        raise ValueError(f"{name!r} is not a valid name.")
     return quote(name, safe="")
 
 

@@ -106,10 +106,8 @@ final class Call {
     /** Percent-encodes a name for use as a path segment. */
     static String segment(String name) {
         // URL normalization would turn the first three into another path, and the encoder replaces an unpaired surrogate with '?'.
-        boolean isAltered = name.isEmpty() || name.equals(".") || name.equals("..") || !UTF_8.newEncoder().canEncode(name);
-        // The web server rejects U+0000 and a huge path without problem details.
-        if (isAltered || name.contains("\0") || name.length() > 1000) {
-            throw new IllegalArgumentException(String.format("'%.200s' is not a valid name.", name));
+        if (name.isEmpty() || name.equals(".") || name.equals("..") || !UTF_8.newEncoder().canEncode(name)) {
+            throw new IllegalArgumentException("'" + name + "' is not a valid name.");
         }
         return encode(name);
     }

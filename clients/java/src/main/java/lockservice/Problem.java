@@ -41,6 +41,11 @@ record Problem(String code, int status, String detail, @Nullable Duration retryA
             retryAfter = Duration.ofSeconds(Long.parseLong(response.header("Retry-After")));
         }
         int status = response.status();
+        // The service's web server rejects malformed HTTP without a body, and would reject a retry too.
+        if (fields.isEmpty() && (status == 414 || status == 431 || (status == 400 && response.body().length == 0))) {
+            String detail = "The request's URL or headers are too large, or a name has U+0000. Check names, reason and token.";
+            return new Problem("invalid-request", status, detail, null, fields);
+        }
         if (fields.isEmpty()) {
             String detail = "The " + status + " response from " + baseUrl + " did not come from LockService."
                     + " Check the URL, and that any proxy in between has a ready instance.";
