@@ -85,6 +85,7 @@ def test_iterators_and_context_managers_of_other_types_are_returned(client: Clie
     process.wait()
     directory = tempfile.TemporaryDirectory()
     results = [process, directory, Block(), Pages(), csv.reader(["a"]), contextlib.nullcontext(), threading.Condition()]
+    results.append(eval("type('NoModule', (), {})()", {}))  # Some types of C extensions lack __module__ too.
     with directory:
         for result in [*results, itertools.repeat(1), iter({}), map, itertools.chain, mock.MagicMock()]:
             assert client.lock("other-types")(identity)(result) is result

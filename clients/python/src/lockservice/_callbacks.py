@@ -62,7 +62,8 @@ def _is_unfinished(result: object) -> bool:
     if inspect.isawaitable(result) or isinstance(result, (concurrent.futures.Future, *_LAZY_TYPES)):
         return True
     kind = type(result)
-    return kind in (map, filter, zip) or (kind.__module__ == "itertools" and kind is not itertools.repeat)
+    is_from_itertools = getattr(kind, "__module__", None) == "itertools"
+    return kind in (map, filter, zip) or (is_from_itertools and kind is not itertools.repeat)
 
 
 def _pending_items(result: object) -> list[object]:
