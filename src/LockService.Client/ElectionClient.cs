@@ -147,15 +147,11 @@ public partial class ElectionClient
     /// <param name="reason">The reason to record in the audit log; null for none.</param>
     /// <param name="cancellationToken">Stops waiting for the response.</param>
     /// <returns>False if that term has ended, so that nothing was changed.</returns>
-    public virtual Task<bool> DeposeAsync(string name, long term, string? reason = null, CancellationToken cancellationToken = default) =>
-        Context()
-            .Calls.RevokeAsync(
-                HttpMethod.Delete,
-                ResourcePath.WithToken(ResourcePath.Of("elections", name), term),
-                force: false,
-                reason,
-                cancellationToken
-            );
+    public virtual Task<bool> DeposeAsync(string name, long term, string? reason = null, CancellationToken cancellationToken = default)
+    {
+        string path = ResourcePath.WithToken(ResourcePath.Of("elections", name), term);
+        return Context().Calls.RevokeAsync(HttpMethod.Delete, path, force: false, reason, cancellationToken);
+    }
 
     /// <summary>Revokes the leader's lease without naming its term. Requires the admin permission.</summary>
     /// <param name="name">The election's name.</param>

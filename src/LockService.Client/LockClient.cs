@@ -108,15 +108,11 @@ public class LockClient
         string holderId,
         string? reason = null,
         CancellationToken cancellationToken = default
-    ) =>
-        Context()
-            .Calls.RevokeAsync(
-                HttpMethod.Delete,
-                ResourcePath.WithHolder(ResourcePath.Of("locks", name), holderId),
-                force: false,
-                reason,
-                cancellationToken
-            );
+    )
+    {
+        string path = ResourcePath.WithHolder(ResourcePath.Of("locks", name), holderId);
+        return Context().Calls.RevokeAsync(HttpMethod.Delete, path, force: false, reason, cancellationToken);
+    }
 
     /// <summary>Revokes the lease that carries a fencing token, so that a later holder is never hit. Requires the admin permission.</summary>
     /// <param name="name">The lock's name.</param>
@@ -140,15 +136,11 @@ public class LockClient
         bool force,
         string? reason = null,
         CancellationToken cancellationToken = default
-    ) =>
-        Context()
-            .Calls.RevokeAsync(
-                HttpMethod.Delete,
-                ResourcePath.WithToken(ResourcePath.Of("locks", name), fencingToken),
-                force,
-                reason,
-                cancellationToken
-            );
+    )
+    {
+        string path = ResourcePath.WithToken(ResourcePath.Of("locks", name), fencingToken);
+        return Context().Calls.RevokeAsync(HttpMethod.Delete, path, force, reason, cancellationToken);
+    }
 
     /// <summary>Frees a lock without naming its holder. Requires the admin permission.</summary>
     /// <param name="name">The lock's name.</param>

@@ -68,15 +68,11 @@ public class SemaphoreClient
         string holderId,
         string? reason = null,
         CancellationToken cancellationToken = default
-    ) =>
-        Context()
-            .Calls.RevokeAsync(
-                HttpMethod.Post,
-                ResourcePath.WithHolder(RevocationPath(name), holderId),
-                force: false,
-                reason,
-                cancellationToken
-            );
+    )
+    {
+        string path = ResourcePath.WithHolder(RevocationPath(name), holderId);
+        return Context().Calls.RevokeAsync(HttpMethod.Post, path, force: false, reason, cancellationToken);
+    }
 
     /// <summary>Revokes the lease that carries a fencing token. The other holders keep their permits. Requires the admin permission.</summary>
     /// <param name="name">The semaphore's name.</param>
@@ -100,15 +96,11 @@ public class SemaphoreClient
         bool force,
         string? reason = null,
         CancellationToken cancellationToken = default
-    ) =>
-        Context()
-            .Calls.RevokeAsync(
-                HttpMethod.Post,
-                ResourcePath.WithToken(RevocationPath(name), fencingToken),
-                force,
-                reason,
-                cancellationToken
-            );
+    )
+    {
+        string path = ResourcePath.WithToken(RevocationPath(name), fencingToken);
+        return Context().Calls.RevokeAsync(HttpMethod.Post, path, force, reason, cancellationToken);
+    }
 
     /// <summary>Deletes a semaphore.</summary>
     /// <param name="name">The semaphore's name.</param>
