@@ -46,7 +46,7 @@ internal sealed record Revocation<TState>(
             await TryRevokeAsync(context, Path);
             TState after = await ReadAsync();
             context.Print(after);
-            Holder[] all = [new("all its holders", Token: null)];
+            Holder[] all = [new("any holders that it had", Token: null)];
             ThrowIfAny([.. HoldersOf(after).Where(holder => holder.IsForeign)], all);
             return all;
         }

@@ -134,7 +134,7 @@ public sealed class RevocationTests(ServiceFixture service) : IAsyncDisposable
         await using LockHandle held = await _client.Locks.AcquireAsync(_name);
         await using LeadershipHandle leads = await _client.Elections.CampaignAsync(_name);
 
-        Assert.Equal((0, "", $"lockctl: revoked {_name} from all its holders."), await RunAsync("lock force-release NAME --force"));
+        Assert.Equal((0, "", $"lockctl: revoked {_name} from any holders that it had."), await RunAsync("lock force-release NAME --force"));
         Assert.Equal((0, "", $"lockctl: deposed any leader of {_name}."), await RunAsync("election depose NAME --force"));
 
         await Eventually.TrueAsync("both are notified", () => !held.IsHeld && !leads.IsHeld);
