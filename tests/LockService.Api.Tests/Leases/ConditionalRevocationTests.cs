@@ -211,6 +211,22 @@ public sealed class ConditionalRevocationTests(ServiceFixture fixture)
     }
 
     [Fact]
+    public async Task Release_of_several_leases_ends_the_partition_delay_of_a_replaced_one()
+    {
+        const string Join = """{"member":"ann","ttlMs":600000}""";
+        string old = (await SendAsync("POST groups/NAME/join", Join)).Text("leaseId");
+        await SendAsync("POST groups/NAME/assignment", $$"""{"leaseId":"{{old}}","partitions":2}""");
+        Response current = await SendAsync("POST groups/NAME/join", Join);
+        string batch = $$"""{"leaseIds":["{{old}}","{{(await SendAsync("POST locks/NAME/acquire")).Text("leaseId")}}"]}""";
+
+        Assert.Equal(2, (await SendAsync("POST leases/release", batch)).Expect(200).Number("released"));
+
+        Assert.False((await SendAsync("GET groups/NAME")).Json.ContainsKey("delays"));
+        Assert.Equal(0, (await SendAsync("POST leases/release", batch)).Expect(200).Number("released"));
+        Assert.True(await IsHeldAsync(current));
+    }
+
+    [Fact]
     public async Task Removing_the_member_keeps_the_delay_of_the_process_that_it_replaced()
     {
         Response old = await SendAsync("POST groups/NAME/join", """{"member":"ann","ttlMs":600000}""");
