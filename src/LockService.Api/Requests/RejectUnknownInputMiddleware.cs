@@ -102,7 +102,7 @@ internal sealed class RejectUnknownInputMiddleware(RequestDelegate next)
             _ => null,
         };
         return action is not null && HttpMethods.IsDelete(request.Method)
-            ? $" Without fencingToken, DELETE does not check who holds the lease. To end your own lease, use POST {request.PathBase}/v1/{kind}/{{name}}/{action}."
+            ? $" To end your own lease, use POST {request.PathBase}/v1/{kind}/{{name}}/{action}."
             : "";
     }
 }
