@@ -53,7 +53,7 @@ public sealed record SetQueueRequest : IValidatableObject
     /// <summary>
     /// The time limit for a handler, in milliseconds from its dequeue. An older lease cannot be extended, so it expires and the delivery
     /// counts as failed. A lease is never shortened, so keep `leaseMs` well below the limit. A delivery that began without a limit counts
-    /// from its next extension. 0 means no limit. A new queue has 0.
+    /// from its next extension. At least 500, or 0 for no limit. A new queue has 0.
     /// </summary>
     [Range(0, NewMessage.MaxDelayMs)]
     public long? MaxHoldMs { get; set; }
@@ -66,6 +66,15 @@ public sealed record SetQueueRequest : IValidatableObject
             yield return ValidationErrors.For(
                 nameof(BackoffMs),
                 $"must not be greater than maxBackoffMs ({MaxBackoffMs}), but is {BackoffMs}. Set both fields."
+            );
+        }
+
+        // After a long dequeue, a consumer extends the lease before it starts its handler. A shorter limit could fail every such delivery.
+        if (MaxHoldMs is > 0 and < LeaseLimits.MinTtlMs)
+        {
+            yield return ValidationErrors.For(
+                nameof(MaxHoldMs),
+                $"must be 0 for no limit, or at least {LeaseLimits.MinTtlMs} milliseconds, but is {MaxHoldMs}."
             );
         }
     }

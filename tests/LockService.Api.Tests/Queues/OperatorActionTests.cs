@@ -148,10 +148,14 @@ public sealed class OperatorActionTests(ServiceFixture fixture)
     public async Task Time_limit_is_kept_by_other_changes_and_removed_by_zero()
     {
         Assert.Equal(0, await SetAsync("{}"));
-        Assert.Equal(1, await SetAsync("""{"maxHoldMs":1}"""));
-        Assert.Equal(1, await SetAsync("""{"maxLength":5}"""));
-        (await fixture.Caller.SendAsync(HttpMethod.Put, Queue, """{"maxHoldMs":-1}""")).ExpectProblem(400, "invalid-request");
-        (await fixture.Caller.SendAsync(HttpMethod.Put, Queue, """{"maxHoldMs":604800001}""")).ExpectProblem(400, "invalid-request");
+        Assert.Equal(500, await SetAsync("""{"maxHoldMs":500}"""));
+        foreach (long invalid in (long[])[-1, 1, 499, 604_800_001])
+        {
+            Response rejected = await fixture.Caller.SendAsync(HttpMethod.Put, Queue, $$"""{"maxHoldMs":{{invalid}}}""");
+            rejected.ExpectProblem(400, "invalid-request").ExpectErrors("maxHoldMs");
+        }
+
+        Assert.Equal(500, await SetAsync("""{"maxLength":5}"""));
         Assert.Equal(0, await SetAsync("""{"maxHoldMs":0}"""));
 
         async Task<long> SetAsync(string json) =>

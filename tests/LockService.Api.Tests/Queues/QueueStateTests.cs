@@ -178,7 +178,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         (await fixture.Caller.GetAsync(_queue)).ExpectProblem(404, "not-found");
 
         const string all =
-            """{"maxLength":5,"maxDeliveries":3,"backoffMs":10,"maxBackoffMs":20,"onDeadLetter":"stop","deduplicate":"until-acked","deduplicationWindowMs":60000,"maxHoldMs":7}""";
+            """{"maxLength":5,"maxDeliveries":3,"backoffMs":10,"maxBackoffMs":20,"onDeadLetter":"stop","deduplicate":"until-acked","deduplicationWindowMs":60000,"maxHoldMs":700}""";
         Response set = await PutAsync(all);
 
         Assert.Equal(
@@ -189,7 +189,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         Assert.Null(set.Json["oldestAgeMs"]);
         Assert.Equal(all, (await PutAsync("{}")).Expect(200).Json["settings"]!.ToJsonString());
         Assert.Equal(
-            """{"maxLength":5,"maxDeliveries":0,"backoffMs":0,"maxBackoffMs":20,"onDeadLetter":"continue","deduplicate":"window","deduplicationWindowMs":60000,"maxHoldMs":7}""",
+            """{"maxLength":5,"maxDeliveries":0,"backoffMs":0,"maxBackoffMs":20,"onDeadLetter":"continue","deduplicate":"window","deduplicationWindowMs":60000,"maxHoldMs":700}""",
             (await PutAsync("""{"maxLength":null,"maxDeliveries":0,"backoffMs":0,"onDeadLetter":"continue","deduplicate":"window"}"""))
                 .Expect(200)
                 .Json["settings"]!.ToJsonString()

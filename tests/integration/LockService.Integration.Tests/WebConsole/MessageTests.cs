@@ -160,8 +160,8 @@ public sealed class MessageTests(ConsoleFixture fixture)
         await fixture.Ada.PostAsync($"{_path}/enqueue", new { body = "a parcel" });
         await using ConsoleWindow window = await fixture.OpenAsync(_path, fixture.Ada);
         await window.PressAsync("Settings…");
-        await window.ConfirmAsync("Save", ("Max hold time", "1"), ("Reason", "handlers hang"));
-        await window.SeeAsync("1 ms");
+        await window.ConfirmAsync("Save", ("Max hold time", "500"), ("Reason", "handlers hang"));
+        await window.SeeAsync("500 ms");
 
         await fixture.Ada.PostAsync($"{_path}/dequeue", new { leaseMs = 1000, waitMs = 60_000 });
 
