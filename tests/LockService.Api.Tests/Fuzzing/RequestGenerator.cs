@@ -22,6 +22,7 @@ internal sealed class RequestGenerator(ApiDocument document, Random random, Obse
         ["messageId"] = "messageId",
         ["messageIds"] = "messageId",
         ["fencingToken"] = "fencingToken",
+        ["holderId"] = "holderId",
         ["term"] = "term",
         ["version"] = "version",
         ["partition"] = "partition",
@@ -89,17 +90,19 @@ internal sealed class RequestGenerator(ApiDocument document, Random random, Obse
                 continue;
             }
 
-            string value = Value(field, parameter["schema"]!)!.ToString();
+            JsonNode value = Value(field, parameter["schema"]!)!;
             switch (place)
             {
                 case "path":
-                    path = path.Replace($"{{{field}}}", Uri.EscapeDataString(value), StringComparison.Ordinal);
+                    path = path.Replace($"{{{field}}}", Uri.EscapeDataString(value.ToString()), StringComparison.Ordinal);
                     break;
                 case "query":
-                    query.Add($"{field}={Uri.EscapeDataString(value)}");
+                    // An array is sent as a repeated parameter.
+                    JsonNode?[] items = value is JsonArray array ? [.. array] : [value];
+                    query.AddRange(items.Select(item => $"{field}={Uri.EscapeDataString(item!.ToString())}"));
                     break;
                 default:
-                    headers[field] = value;
+                    headers[field] = value.ToString();
                     break;
             }
         }
