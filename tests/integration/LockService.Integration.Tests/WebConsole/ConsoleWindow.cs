@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using LockService.Testing;
 using Microsoft.Playwright;
 using Xunit;
 
@@ -76,7 +77,17 @@ internal sealed class ConsoleWindow(IBrowserContext context) : IAsyncDisposable
         await Assertions.Expect(Main).Not.ToContainTextAsync("Loading…");
     }
 
-    internal Task ScrollToEndAsync() => Page.EvaluateAsync("scrollTo(0, document.documentElement.scrollHeight)");
+    /// <summary>Scrolls with the End key. On a busy machine, a press right after the rows appear can be lost, so it is repeated.</summary>
+    internal Task ScrollToEndAsync() =>
+        Eventually.TrueAsync(
+            "the End key scrolls the page",
+            async () =>
+            {
+                await Page.Keyboard.PressAsync("End");
+                return await Page.EvaluateAsync<bool>("scrollY > 0");
+            },
+            TimeSpan.FromMilliseconds(Deadline)
+        );
 
     /// <summary>Waits until the view has this text somewhere.</summary>
     internal Task SeeAsync(string text) => See(Main.GetByText(text).First);
