@@ -88,7 +88,9 @@ async function open(label, subject, describe) {
   let key = newKey();
 
   // A request that has been sent cannot be withdrawn, so the dialog stays until it can report the result.
-  dialog.oncancel = (event) => isSending && event.preventDefault();
+  dialog.oncancel = (event) => {
+    if (isSending) event.preventDefault();
+  };
   dialog.onclose = () => (isSending ? dialog.showModal() : finish());
   closed.signal.addEventListener("abort", () => isSending || finish());
   document.body.append(dialog);

@@ -104,7 +104,7 @@ export const locks = {
 };
 
 /**
- * A request can name only the holders that the service lists, so any others keep the lock.
+ * A request can name only the holders that the service lists with an id, so any others keep the lock.
  * @param {Api["LockReply"]} lock
  * @returns {Action<unknown>}
  */
@@ -112,11 +112,12 @@ function forceRelease(lock) {
   const {
     name,
     held,
-    holders,
     waiters: [first],
     lockDelayRemainingMs,
   } = lock;
-  const others = holderCountOf(lock) - holders.length;
+  const holders = lock.holders.filter((holder) => holder.holderId);
+  const bridged = lock.holders.length - holders.length;
+  const others = holderCountOf(lock) - lock.holders.length;
   const delay = held ? Math.max(lockDelayRemainingMs ?? 0, ...holders.map((holder) => holder.lockDelayMs ?? 0)) : 0;
   const holderId = idsOf(held ? holders : lock.delays);
   return {
@@ -127,6 +128,7 @@ function forceRelease(lock) {
         ? `The lock is taken from ${holders.length > 1 ? `the ${holders.length} holders below` : holders[0].owner} immediately. A holder may keep working until it notices. `
         : `The lock delay ends now instead of in ${duration(lockDelayRemainingMs ?? 0)}. The previous holder may still be working. `,
       others > 0 && `${counted(others, "other holder keeps", "other holders keep")} the lock until you force-release it again. `,
+      bridged > 0 && `${counted(bridged, "Curator or kazoo client")} cannot be revoked, and will keep the lock. `,
       delay > 0 && `A lock delay of ${duration(delay)} comes first, during which no waiter gets the lock. `,
       first ? `The next waiter is ${first.owner}.` : "There are no waiters.",
     ],

@@ -96,6 +96,41 @@ public sealed class DialogTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task One_press_of_Escape_closes_a_dialog_that_is_not_sending()
+    {
+        await _scene.PostAsync("locks", "acquire", new { });
+        await using ConsoleWindow window = await _fixture.OpenAsync($"locks/{_name}", Ada);
+        await window.PressAsync("Force-release…");
+        await window.SeeFormAsync();
+
+        await window.Page.Keyboard.PressAsync("Escape");
+
+        await Assertions.Expect(window.Dialog).ToHaveCountAsync(0);
+    }
+
+    [Fact]
+    public async Task Force_release_does_not_claim_to_revoke_a_Curator_client_that_shares_the_lock()
+    {
+        await _scene.PostAsync("locks", "acquire", new { owner = "http-reader", mode = "shared" });
+        // The embedded store has no bridges, so the state gets a holder without an id, as a bridge reports it.
+        JsonNode state = (await Ada.GetAsync($"locks/{_name}"))!;
+        JsonObject bridged = state["holders"]![0]!.DeepClone().AsObject();
+        bridged.Remove("holderId");
+        bridged["owner"] = "curator-reader";
+        state["holders"]!.AsArray().Insert(0, bridged);
+        state["holderCount"] = 2;
+        await using ConsoleWindow window = await _fixture.OpenAsync($"locks/{_name}", Ada);
+        await window.Page.RouteAsync($"**/v1/locks/{_name}?consistency=stale", route => route.FulfillAsync(new() { Json = state }));
+
+        await window.PressAsync("Force-release…");
+
+        await Assertions.Expect(window.Dialog).ToContainTextAsync("taken from http-reader immediately");
+        await Assertions.Expect(window.Dialog).ToContainTextAsync("1 Curator or kazoo client cannot be revoked");
+        await window.ConfirmAsync("Force-release lock", s_reason);
+        await Assertions.Expect(window.Outcome).ToContainTextAsync("Force-released 1 holder.");
+    }
+
+    [Fact]
     public async Task Force_release_names_the_lock_delay_that_comes_before_the_next_waiter()
     {
         await _scene.PostAsync("locks", "acquire", new { lockDelayMs = 120_000 });
