@@ -277,6 +277,28 @@ public sealed class ReadIsolationTests
             Assert.Equal(26, await CountRoundTripsAsync(cluster, () => flood));
         });
 
+    /// <summary>The dequeue loops have no account, and need 20 round trips to read the bodies.</summary>
+    [Fact]
+    public Task Full_dequeues_of_many_queues_delay_a_small_read_only_by_one_share() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance[] instances = await StartAsync(cluster);
+            string[] queues = [.. Enumerable.Range(0, 40).Select(number => $"q{number}")];
+            NewMessage[] messages = [.. Enumerable.Repeat(new NewMessage("{}"u8.ToArray()), 90)];
+            await Task.WhenAll(queues.Select(queue => instances[1].Queues.EnqueueAsync(queue, messages, null, default)));
+
+            Task flood = Task.WhenAll(
+                queues.Select(queue => instances[0].Queues.DequeueAsync(queue, 90, s_try.Ttl, s_try.Ttl, null, default))
+            );
+
+            while (!flood.IsCompleted)
+            {
+                Assert.InRange(await CountRoundTripsAsync(cluster, () => instances[0].Counters.GetAsync("c", default)), 1, 8);
+            }
+
+            await flood;
+        });
+
     [Theory]
     [InlineData(null)]
     [InlineData("impatient")]
