@@ -13,7 +13,9 @@ namespace LockService.Benchmarks.Holders;
 /// </summary>
 internal sealed class ProxiedRenewals(ServiceDeployment service, ZooKeeperServer leader)
 {
-    private const int Leases = 6_000;
+    /// <summary>800 renewals a second. Twice as many saturate two cores, and the durations then measure the driver's own queue.</summary>
+    private const int Leases = 2_400;
+
     private const int TtlMs = 9_000;
 
     /// <summary>Fewer than the proxy accepts.</summary>

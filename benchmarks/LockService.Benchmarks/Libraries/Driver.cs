@@ -37,6 +37,12 @@ internal sealed class Driver(Library library, Process process) : IAsyncDisposabl
 
     public async ValueTask DisposeAsync()
     {
+        // A held lease keeps Node.js running.
+        if (!process.HasExited)
+        {
+            await RunAsync($$"""{"do":"release","name":"kept-{{library.Key}}"}""");
+        }
+
         process.StandardInput.Close();
         await process.WaitForExitAsync();
         process.Dispose();
