@@ -31,7 +31,7 @@ export function ownersView(page) {
 
   return () => [
     heading("Owners", h("span", { class: "count", role: "status" }, total())),
-    note("The clients of locks, semaphores, elections and groups, and those that hold messages. Leases of “once” values are not covered."),
+    note("Clients of locks, semaphores, elections and groups, and consumers that hold messages. Leases of “once” values are not covered."),
     h("form", { class: "tools", onsubmit: submit }, h("input", searchField("Owner", text)), h("button", { class: "main" }, "Search")),
     reading.show(results, true),
   ];

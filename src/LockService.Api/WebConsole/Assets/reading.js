@@ -43,7 +43,7 @@ export class Reading {
   /** When the read of `value` began; 0 until a read is complete. */
   #readAt = 0;
   #dueAt = 0;
-  /** The last pause, if it was so long that the value always says its age; otherwise 0. */
+  /** The last pause, if it is long enough that the page always shows the age of the value; otherwise 0. */
   #longPause = 0;
   #isStopped = false;
   #wake = () => {};

@@ -5,7 +5,7 @@ using Xunit;
 
 namespace LockService.Integration.Tests.WebConsole;
 
-/// <summary>A dialog (<c>change.js</c>) reads when it opens, names all that it will change, and reports the result.</summary>
+/// <summary>A dialog (<c>change.js</c>) reads when it opens, lists what it will change, and reports the result.</summary>
 [Collection(SharedConsole.Name)]
 public sealed class DialogTests : IAsyncDisposable
 {

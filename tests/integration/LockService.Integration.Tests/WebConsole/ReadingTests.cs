@@ -81,7 +81,7 @@ public sealed class ReadingTests(ConsoleFixture fixture) : IClassFixture<Console
     }
 
     [Fact]
-    public async Task User_who_may_read_only_some_names_is_told_that_lists_are_partial()
+    public async Task User_who_may_read_only_some_names_sees_that_lists_are_partial()
     {
         await using ConsoleWindow restricted = await fixture.OpenAsync("locks", fixture.Eve);
         await using ConsoleWindow unrestricted = await fixture.OpenAsync("locks", fixture.Bob);
