@@ -9,7 +9,7 @@ import pytest
 from lockservice import AsyncClient, Client, Message
 from lockservice.testing import LocalService
 
-from .support import TIMEOUT, async_test, eventually, run_program
+from .support import TIMEOUT, FaultyProxy, async_test, eventually, run_program
 
 
 @pytest.mark.parametrize("is_cooperative", [True, False])
@@ -72,6 +72,34 @@ def test_close_returns_although_its_thread_holds_a_lock_that_the_cleanup_needs(s
             client.close()
     """
     assert run_program(service.url, program) == (0, "")
+
+
+def test_close_ends_the_cleanup_threads(service: LocalService) -> None:
+    others = set(threading.enumerate())
+    with Client(service.url) as closing:
+        closing.lock("cleanup-threads").acquire().release()
+        (thread,) = (one for one in set(threading.enumerate()) - others if "cleanup" in one.name)
+    eventually(lambda: not thread.is_alive())
+
+
+@async_test
+async def test_undoing_a_call_that_outlives_its_client_does_not_block_the_event_loop(
+    client: Client, proxy: FaultyProxy, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    monkeypatch.setattr("lockservice._http.retry._FIRST_BACKOFF", TIMEOUT)
+    monkeypatch.setattr("lockservice._leases.manager._UNDO_TIMEOUT", TIMEOUT)
+    proxy.drops_response_to = b"/acquire"
+    async with AsyncClient(proxy.url) as closing:
+        call = asyncio.create_task(closing.lock("undone-after-close", ttl=3600).acquire())
+        await asyncio.to_thread(eventually, lambda: "retrying" in caplog.text)
+    assert client.lock("undone-after-close").get().held
+
+    # The undo gets its response only if this task runs meanwhile.
+    proxy.holds_responses = True
+    call.cancel()
+    await asyncio.wait([call])
+    proxy.holds_responses = False
+    eventually(lambda: not client.lock("undone-after-close").get().held)
 
 
 def test_close_stops_a_consumer_whose_threads_are_busy(client: Client, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -52,9 +52,7 @@ class LeaseManager:
     def __init__(self, endpoints: Endpoints, retry_timeout: float) -> None:
         self._transport = Transport(endpoints, retry_timeout)
         self._renewer = Renewer(self._renew, _MAX_LEASES_PER_REQUEST, self._watch_revocations)
-        self._executor = ThreadPoolExecutor(_MAX_CLEANUP_THREADS, "lockservice-cleanup")
-        # Callers with short deadlines abandon many requests at a frozen instance. No release may queue behind those.
-        self._undo_executor = ThreadPoolExecutor(_MAX_CLEANUP_THREADS, "lockservice-undo")
+        self._create_pools()
         self._pending: set[Future[None]] = set()
         self._undo_timeout = min(retry_timeout, _UNDO_TIMEOUT)
         self._drops_undos_at = math.inf
@@ -66,6 +64,12 @@ class LeaseManager:
         self.is_closed = False
         self.max_close_wait = _CLOSE_TIMEOUT + _CLOSE_RELEASE_TIMEOUT
         """A signal handler that closes the client may have interrupted the holder of a lock that the cleanup needs."""
+
+    def _create_pools(self) -> None:
+        """A pool has no thread until it is used. The threads of a replaced pool finish its queue, and then end."""
+        self._executor = ThreadPoolExecutor(_MAX_CLEANUP_THREADS, "lockservice-cleanup")
+        # Callers with short deadlines abandon many requests at a frozen instance. No release may queue behind those.
+        self._undo_executor = ThreadPoolExecutor(_MAX_CLEANUP_THREADS, "lockservice-undo")
 
     def keep(self, lease: LeaseState) -> None:
         self._renewer.add(lease)
@@ -229,11 +233,8 @@ class LeaseManager:
         # The transport stays usable, because a call that the closing aborted may still have to be undone.
         self._transport.close_idle_connections()
         if not self._work and not self._messages:
-            # The application can still release its handles, which must not block an event loop. The new pool has no
-            # thread until then.
-            used, self._executor = self._executor, ThreadPoolExecutor(_MAX_CLEANUP_THREADS, "lockservice-cleanup")
-            used.shutdown(wait=False)
-            self._undo_executor.shutdown(wait=False)
+            # Releases and undos can still follow, and must not block an event loop, so no pool is ever shut down.
+            self._create_pools()
 
     def _in_background(self, cleanup: Callable[[], object], executor: Executor | None = None) -> Future[None] | None:
         def run() -> None:
@@ -246,7 +247,7 @@ class LeaseManager:
 
         try:
             future = (executor or self._executor).submit(run_detached, run)
-        except RuntimeError:  # The interpreter is exiting, or the client is closed.
+        except RuntimeError:  # The interpreter is exiting.
             run_detached(run)
             return None
         self._pending.add(future)
