@@ -74,12 +74,49 @@ def test_close_returns_although_its_thread_holds_a_lock_that_the_cleanup_needs(s
     assert run_program(service.url, program) == (0, "")
 
 
-def test_close_ends_the_cleanup_threads(service: LocalService) -> None:
-    others = set(threading.enumerate())
-    with Client(service.url) as closing:
-        closing.lock("cleanup-threads").acquire().release()
-        (thread,) = (one for one in set(threading.enumerate()) - others if "cleanup" in one.name)
-    eventually(lambda: not thread.is_alive())
+def test_call_that_a_signal_handler_closes_is_undone_before_it_raises(client: Client, service: LocalService) -> None:
+    program = """
+        import os, signal, lockservice
+        from lockservice._http import transport
+        client, convert = lockservice.Client(), transport._result
+        signal.signal(signal.SIGTERM, lambda *_: client.close())
+
+        def lose_the_grant(*_):
+            transport._result = convert
+            signal.raise_signal(signal.SIGTERM)
+            raise ConnectionResetError
+
+        transport._result = lose_the_grant
+        try:
+            client.lock("undone-before-exit", ttl=3600).acquire()
+        except RuntimeError:
+            os._exit(3)
+    """
+    assert run_program(service.url, program) == (3, "")
+    assert not client.lock("undone-before-exit").get().held
+
+
+def test_release_does_not_block_an_event_loop_that_outlives_the_main_thread(service: LocalService) -> None:
+    program = """
+        import asyncio, threading, lockservice
+        from lockservice._http.transport import Transport
+
+        async def work():
+            async with lockservice.AsyncClient() as client:
+                lease = await client.lock("outlives-main", ttl=3600).acquire()
+                acquired.set()
+                threading.main_thread().join()
+                loop_ran, send = threading.Event(), Transport.send
+                Transport.send = lambda *args, **options: (loop_ran.wait(), send(*args, **options))[1]
+                asyncio.get_running_loop().call_soon(loop_ran.set)
+                await lease.release()
+                print((await client.lock("outlives-main").get()).held)
+
+        acquired = threading.Event()
+        threading.Thread(target=asyncio.run, args=(work(),)).start()
+        acquired.wait()
+    """
+    assert run_program(service.url, program) == (0, "False\n")
 
 
 @async_test

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import Executor, Future, ThreadPoolExecutor
 from dataclasses import replace
 
-from .._background import run_detached, start_thread
+from .._background import run_detached, run_without_pool, start_thread
 from .._cancellation import current_token
 from .._clock import now
 from .._http.endpoints import Endpoints
@@ -52,7 +52,9 @@ class LeaseManager:
     def __init__(self, endpoints: Endpoints, retry_timeout: float) -> None:
         self._transport = Transport(endpoints, retry_timeout)
         self._renewer = Renewer(self._renew, _MAX_LEASES_PER_REQUEST, self._watch_revocations)
-        self._create_pools()
+        self._executor = ThreadPoolExecutor(_MAX_CLEANUP_THREADS, "lockservice-cleanup")
+        # Callers with short deadlines abandon many requests at a frozen instance. No release may queue behind those.
+        self._undo_executor = ThreadPoolExecutor(_MAX_CLEANUP_THREADS, "lockservice-undo")
         self._pending: set[Future[None]] = set()
         self._undo_timeout = min(retry_timeout, _UNDO_TIMEOUT)
         self._drops_undos_at = math.inf
@@ -64,12 +66,6 @@ class LeaseManager:
         self.is_closed = False
         self.max_close_wait = _CLOSE_TIMEOUT + _CLOSE_RELEASE_TIMEOUT
         """A signal handler that closes the client may have interrupted the holder of a lock that the cleanup needs."""
-
-    def _create_pools(self) -> None:
-        """A pool has no thread until it is used. The threads of a replaced pool finish its queue, and then end."""
-        self._executor = ThreadPoolExecutor(_MAX_CLEANUP_THREADS, "lockservice-cleanup")
-        # Callers with short deadlines abandon many requests at a frozen instance. No release may queue behind those.
-        self._undo_executor = ThreadPoolExecutor(_MAX_CLEANUP_THREADS, "lockservice-undo")
 
     def keep(self, lease: LeaseState) -> None:
         self._renewer.add(lease)
@@ -165,7 +161,7 @@ class LeaseManager:
         """Makes messages available again without a backoff, in the background."""
         self._in_background(lambda: self._return_messages(queue_path, lease_ids, outcome))
 
-    def settle(self, message: LeaseState, request: Request, *, is_resend: bool) -> Future[None] | None:
+    def settle(self, message: LeaseState, request: Request, *, is_resend: bool) -> Future[None]:
         """Sends an ack or nack of a closed client in the background. A resend may find the message already settled."""
 
         def send() -> None:
@@ -233,10 +229,13 @@ class LeaseManager:
         # The transport stays usable, because a call that the closing aborted may still have to be undone.
         self._transport.close_idle_connections()
         if not self._work and not self._messages:
-            # Releases and undos can still follow, and must not block an event loop, so no pool is ever shut down.
-            self._create_pools()
+            # The application can still release its handles, which must not block an event loop. The new pool has no
+            # thread until then.
+            used, self._executor = self._executor, ThreadPoolExecutor(_MAX_CLEANUP_THREADS, "lockservice-cleanup")
+            used.shutdown(wait=False)
+            self._undo_executor.shutdown(wait=False)
 
-    def _in_background(self, cleanup: Callable[[], object], executor: Executor | None = None) -> Future[None] | None:
+    def _in_background(self, cleanup: Callable[[], object], executor: Executor | None = None) -> Future[None]:
         def run() -> None:
             try:
                 cleanup()
@@ -247,9 +246,8 @@ class LeaseManager:
 
         try:
             future = (executor or self._executor).submit(run_detached, run)
-        except RuntimeError:  # The interpreter is exiting.
-            run_detached(run)
-            return None
+        except RuntimeError:  # The interpreter is exiting, or the client is closed.
+            future = run_without_pool(run)
         self._pending.add(future)
         future.add_done_callback(self._pending.discard)
         return future
