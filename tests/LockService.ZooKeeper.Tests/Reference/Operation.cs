@@ -15,7 +15,7 @@ internal closed record Operation
         CreateMode.EphemeralSequential,
     ];
 
-    /// <summary>Draws from few paths and versions, so that requests often conflict.</summary>
+    /// <summary>Draws from few paths and versions, so that requests often conflict. Every reply fits in one TCP segment.</summary>
     internal static Operation Draw(Random random) =>
         random.Next(10) switch
         {
@@ -28,7 +28,7 @@ internal closed record Operation
     {
         string path = random.GetItems(s_paths, 1)[0];
         int version = random.Next(2) == 0 ? -1 : random.Next(2);
-        byte[] data = new byte[random.GetItems([0, 1, 20, 70_000], 1)[0]];
+        byte[] data = new byte[random.GetItems([0, 1, 20, 5_000], 1)[0]];
         random.NextBytes(data);
         return kind switch
         {

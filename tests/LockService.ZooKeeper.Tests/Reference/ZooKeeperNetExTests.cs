@@ -12,8 +12,11 @@ public abstract class ZooKeeperNetExTests(ZooKeeperFixture zookeeper, ITestOutpu
 {
     private const int OperationsInSequence = 150;
 
-    /// <summary>On Linux, the package sometimes drops a healthy connection (shayhatsor/zookeeper#45). Its sequence then starts again.</summary>
-    private const int MaxAttempts = 5;
+    /// <summary>
+    /// On Linux, the package may drop a healthy connection when data arrives in several segments (shayhatsor/zookeeper#45), often several
+    /// times in a row. Its sequence then starts again. Results that differ fail in any attempt.
+    /// </summary>
+    private const int MaxAttempts = 30;
 
     private readonly HashSet<ErrorCode> _errors = [];
     private readonly HashSet<WatchEventType> _events = [];
@@ -43,6 +46,21 @@ public abstract class ZooKeeperNetExTests(ZooKeeperFixture zookeeper, ITestOutpu
             [WatchEventType.NodeCreated, WatchEventType.NodeDeleted, WatchEventType.NodeDataChanged, WatchEventType.NodeChildrenChanged],
             _events.Order()
         );
+    }
+
+    /// <summary>Each large reply risks the package's connection, so a long sequence of them would rarely reach its end.</summary>
+    [Fact]
+    public async Task Both_clients_get_the_same_data_from_a_reply_of_several_segments()
+    {
+        byte[] data = new byte[70_000];
+        new Random(1).NextBytes(data);
+        var create = new Operation.Create("/a", data, CreateMode.Persistent);
+        var read = new Operation.Read("/a", ReadKind.Data, Watches: false);
+
+        await CompareWithRepeatsAsync([create, read]);
+        await CompareWithRepeatsAsync([new Operation.Multi([create, new Operation.SetData("/a", data[1..], Version: 0)]), read]);
+
+        Assert.Equal([ErrorCode.Ok], _errors);
     }
 
     private async Task CompareWithRepeatsAsync(Operation[] operations)
