@@ -15,7 +15,7 @@ internal closed record Operation
         CreateMode.EphemeralSequential,
     ];
 
-    /// <summary>Draws from few paths and versions, so that requests often conflict. Every reply fits in one TCP segment.</summary>
+    /// <summary>Draws from few paths and versions, so that requests often conflict. Each reply fits in one TCP segment on loopback.</summary>
     internal static Operation Draw(Random random) =>
         random.Next(10) switch
         {

@@ -48,7 +48,7 @@ public abstract class ZooKeeperNetExTests(ZooKeeperFixture zookeeper, ITestOutpu
         );
     }
 
-    /// <summary>Each large reply risks the package's connection, so a long sequence of them would rarely reach its end.</summary>
+    /// <summary>ZooKeeperNetEx may drop its connection on any large reply, so these sequences are short and cheap to repeat.</summary>
     [Fact]
     public async Task Both_clients_get_the_same_data_from_a_reply_of_several_segments()
     {
