@@ -13,6 +13,7 @@ ELSEWHERE = {
     "docs/README.md": "contents.md",
     "ARCHITECTURE.md": "architecture.md",
     "src/LockService.Api/README.md": "architecture-api.md",
+    "src/LockService.Api/Limits/README.md": "architecture-admission.md",
     "src/LockService.Recipes/README.md": "architecture-recipes.md",
     "src/LockService.Recipes.Preview/README.md": "architecture-previews.md",
     "src/LockService.Store/README.md": "architecture-store.md",

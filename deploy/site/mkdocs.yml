@@ -131,7 +131,7 @@ nav:
       - Architecture:
           - Overview: architecture.md
           - HTTP layer: architecture-api.md
-          - Admission: admission.md
+          - Admission: architecture-admission.md
           - Recipes: architecture-recipes.md
           - Previews: architecture-previews.md
           - Store: architecture-store.md

@@ -7,7 +7,7 @@ using LockService.Recipes;
 
 namespace LockService.Api.Limits;
 
-/// <summary>Registers the stages of admission. <c>docs/admission.md</c> describes them in order.</summary>
+/// <summary>Registers the stages of admission. This folder's <c>README.md</c> describes them in order.</summary>
 internal static class AdmissionSetup
 {
     internal static void AddAdmission(this WebApplicationBuilder builder)
