@@ -89,6 +89,9 @@ class Model:
         self._originals: dict[tuple[str, str], str] = {}
         """The message id for each queue and deduplication key."""
         self._delivered: dict[str, dict[str, Any]] = {}
+        """The message of each lease. These leases never expire: a scenario ends one with a nack as another client."""
+        self._max_hold: dict[str, float] = {}
+        """The ``maxHoldMs`` of each queue, in seconds."""
 
     def answer(self, request: Request) -> Response:
         if request.path == "/readyz":
@@ -250,6 +253,10 @@ class Model:
             return problem(429, "rate-limited", 1500, name=name, allowed=False, remaining=0, resetMs=1500)
         return reply(name=name, allowed=True, remaining=remaining, retryAfterMs=0, resetMs=1000)
 
+    def _queues_put(self, request: Request, name: str) -> Response:
+        self._max_hold[name] = request.json()["maxHoldMs"] / 1000
+        return reply(name=name, **request.json())
+
     def _queues_enqueue(self, request: Request, name: str) -> Response:
         body = request.json()
         ids, duplicates = [], []
@@ -275,12 +282,20 @@ class Model:
             messages.remove(message)
             message["leaseId"] = f"lease-{next(self._numbers)}"
             message["deliveryCount"] += 1
+            message["heldSince"] = time.monotonic()
             self._delivered[message["leaseId"]] = message
         return reply(messages=[{**one, "leaseMs": body.get("leaseMs", 30000)} for one in taken])
 
     def _queues_extend(self, request: Request, name: str) -> Response:
-        lost = [one for one in request.json()["leaseIds"] if one not in self._delivered]
-        return reply(extended=len(request.json()["leaseIds"]) - len(lost), lost=lost)
+        ids, limit = request.json()["leaseIds"], self._max_hold.get(name) or math.inf
+        held = [one for one in ids if one in self._delivered]
+        late = [one for one in held if time.monotonic() - self._delivered[one]["heldSince"] >= limit]
+        lost = [one for one in ids if one not in held or one in late]
+        # An empty outOfTime is left out, because clients must accept a response without the field.
+        fields: dict[str, Any] = {"lost": lost, "outOfTime": late} if late else {"lost": lost}
+        if len(ids) == 1 and lost:
+            return problem(410, "lease-lost", **fields)
+        return reply(extended=len(ids) - len(lost), **fields)
 
     def _queues_ack(self, request: Request, name: str) -> Response:
         acked = [one for one in request.json()["leaseIds"] if self._delivered.pop(one, None)]

@@ -124,9 +124,9 @@ def run_scenario(scenario: dict[str, Any], driver: Driver, real: str | None) -> 
         service.heal()
         if all(step.get("do") != "close" for step in scenario["steps"]):
             expect({}, driver.do({"do": "close"}), "close")
-        for step in scenario["steps"]:
-            if "logged" in step:
-                expect({"length": 1}, driver.logged(step["logged"]), step)
+        warnings = {tuple(step["logged"]): step.get("count", 1) for step in scenario["steps"] if "logged" in step}
+        for texts, count in warnings.items():
+            expect({"length": count}, driver.logged(list(texts)), f"the warnings with {texts}")
     finally:
         service.end()
         directory.cleanup()
@@ -144,7 +144,9 @@ def run_step(step: dict[str, Any], service: Service, driver: Driver, run: str) -
     elif "sent" in step:
         compare(step["sent"], service, run)
     elif "logged" in step:
-        wait_until(lambda: driver.logged(step["logged"]), f"a warning with {step['logged']}")
+        wait_until(lambda: len(driver.logged(step["logged"])) >= step.get("count", 1), f"a warning with {step['logged']}")
+    elif "notLogged" in step:
+        expect([], driver.logged(step["notLogged"]), step)
     elif "quiet" in step:
         started_at = time.monotonic()
 
@@ -161,6 +163,7 @@ def run_step(step: dict[str, Any], service: Service, driver: Driver, run: str) -
             actual = {
                 "count": len(requests),
                 "keys": len({one.headers.get("idempotency-key") for one in requests}),
+                "leases": len(set().union(*lease_sets(requests))),
                 "connections": len({one.connection for one in requests}),
                 "onOneConnection": max(Counter(one.connection for one in requests).values(), default=0),
             }
@@ -201,7 +204,7 @@ def matches(expected: Any, actual: Any) -> bool:
         if "contains" in expected:
             return all(text in actual for text in expected["contains"])
         if "length" in expected:
-            return bool(len(actual) == expected["length"])
+            return matches(expected["length"], len(actual))
         return isinstance(actual, dict) and all(
             name in actual and matches(value, actual[name]) for name, value in expected.items()
         )
@@ -214,6 +217,11 @@ def select(entry: dict[str, Any], service: Service) -> list[Request]:
     return [one for one in requests if "withBody" not in entry or matches(entry["withBody"], one.json())]
 
 
+def lease_sets(requests: list[Request]) -> set[frozenset[str]]:
+    """Returns the distinct sets of lease ids that the requests name."""
+    return {frozenset(one.json()["leaseIds"]) for one in requests if b'"leaseIds"' in one.body}
+
+
 def compare(expected: dict[str, Any], service: Service, run: str) -> None:
     """Checks the recorded requests against an entry of ``sent``."""
     requests = select(expected, service)[expected.get("skip", 0) :][: expected.get("take")]
@@ -224,6 +232,9 @@ def compare(expected: dict[str, Any], service: Service, run: str) -> None:
         "instances": len({one.instance for one in requests}),
         "connections": len({one.connection for one in requests}),
     }
+    if "leases" in expected:
+        # A lease counts once for each distinct set, so a retry that gains or drops an id raises the number.
+        actual["leases"] = sum(map(len, lease_sets(requests)))
     if "atLeast" in expected:
         actual["atLeast"] = min(len(requests), expected["atLeast"])
     if "apartMs" in expected:

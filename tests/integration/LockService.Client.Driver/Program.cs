@@ -15,6 +15,7 @@ ConcurrentDictionary<string, LeaseHandle> held = [];
 ConcurrentQueue<LeaseHandle> handles = [];
 Dictionary<string, Task<JsonObject[]>> spawned = [];
 Dictionary<string, BackgroundWork> started = [];
+Dictionary<string, BackgroundConsumer> consumers = [];
 while (await Console.In.ReadLineAsync() is { } line)
 {
     JsonObject result = await ExecuteAsync(JsonNode.Parse(line)!.AsObject());
@@ -85,8 +86,13 @@ async Task<JsonObject> RunStepAsync(JsonObject step, CancellationToken stop)
 
             return new() { ["outcomes"] = outcomes };
         case "consume":
-            await QueueSteps.StartConsumerAsync(client, name, step, RunStepAsync);
+            await (consumers[name] = new BackgroundConsumer()).StartAsync(client, name, step, RunStepAsync);
             return [];
+        case "unblock":
+            consumers[name].Unblock();
+            return [];
+        case "consumed":
+            return await consumers[name].WaitForEndAsync();
         case "once":
             JsonText value = await client.Once.GetOrComputeAsync(name, ComputeAsync, StepOptions.Once(step), stop);
             return new() { ["value"] = JsonNode.Parse(value.Utf8.Span) };

@@ -6,7 +6,7 @@ using LockService.Contracts.Queues;
 
 namespace LockService.Client.Driver;
 
-/// <summary>The steps <c>enqueue</c>, <c>enqueueAll</c>, <c>consume</c> and <c>work</c>.</summary>
+/// <summary>The steps <c>enqueue</c>, <c>enqueueAll</c> and <c>work</c>.</summary>
 internal static class QueueSteps
 {
     internal static async Task<JsonObject> EnqueueAsync(LockServiceClient client, string queue, JsonText body, JsonObject step)
@@ -35,33 +35,6 @@ internal static class QueueSteps
                 GroupId = (string?)message["groupId"],
                 DeduplicationKey = (string?)message["deduplicationKey"],
             };
-    }
-
-    /// <summary>Completes when the handler is running.</summary>
-    internal static Task StartConsumerAsync(
-        LockServiceClient client,
-        string queue,
-        JsonObject step,
-        Func<JsonObject, CancellationToken, Task> runStep
-    )
-    {
-        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Task consuming = client.Queues.ConsumeAsync(queue, HandleAsync, StepOptions.Consumer(step));
-        return Task.WhenAny(started.Task, consuming).Unwrap();
-
-        async Task HandleAsync(QueueMessage<JsonText> message, CancellationToken cancellationToken)
-        {
-            started.TrySetResult();
-            foreach (JsonNode? inner in step["steps"]?.AsArray() ?? [])
-            {
-                await runStep(inner!.AsObject(), cancellationToken);
-            }
-
-            if ((bool?)step["hang"] == true)
-            {
-                await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, cancellationToken);
-            }
-        }
     }
 
     internal static async Task<JsonObject> WorkAsync(LockServiceClient client, string queue, JsonObject step)
