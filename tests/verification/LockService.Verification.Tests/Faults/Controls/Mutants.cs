@@ -167,8 +167,8 @@ internal static class Mutants
             [
                 new(
                     Store + "Idempotency/IdempotencyRecord.cs",
-                    "$\"{parent}/{request.Shard}/{request.Digest}\";",
-                    "$\"{parent}/{request.Shard}/{request.Digest}{Guid.NewGuid():N}\";"
+                    "$\"{ShardPath}/{request.Digest}\";",
+                    "$\"{ShardPath}/{request.Digest}{Guid.NewGuid():N}\";"
                 ),
             ],
         },
