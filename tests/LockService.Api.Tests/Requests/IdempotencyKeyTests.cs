@@ -1,5 +1,12 @@
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json.Nodes;
 using LockService.Api.Requests;
+using LockService.Contracts.Counters;
+using LockService.Store.Requests;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.Extensions.Primitives;
 using Xunit;
 
@@ -33,6 +40,34 @@ public sealed class IdempotencyKeyTests(ServiceFixture fixture)
         (await PostAsync(_counter, "k", """{"by":6}""")).ExpectProblem(422, "idempotency-mismatch");
 
         Assert.Equal(6, (await fixture.Caller.PostAsync(_counter)).Number("value"));
+    }
+
+    /// <summary>Stored records hold the fingerprint, so a retry that reaches an upgraded instance must still produce it.</summary>
+    [Theory]
+    [InlineData("")]
+    [InlineData("\uFEFF")]
+    public void Fingerprint_is_the_digest_of_the_body_without_its_byte_order_mark_and_of_the_query_and_preconditions(string mark)
+    {
+        var context = new DefaultHttpContext
+        {
+            Request =
+            {
+                Method = "POST",
+                ContentType = "application/json",
+                QueryString = new("?a=1"),
+                Headers =
+                {
+                    [IdempotencyKey.Header] = "k",
+                    ["If-Match"] = "m",
+                    ["If-None-Match"] = "n",
+                },
+            },
+        };
+        context.SetEndpoint(new RouteEndpoint(_ => Task.CompletedTask, RoutePatternFactory.Parse("/r"), 0, null, null));
+
+        (_, KeyedRequest? key) = JsonBodyBinder.Bind<IncrementRequest>(context, Encoding.UTF8.GetBytes(mark + "{ }"), new(), new());
+
+        Assert.Equal(SHA256.HashData("{ }\0?a=1\0m\0n"u8)[..16], key!.Fingerprint.ToArray());
     }
 
     [Fact]
