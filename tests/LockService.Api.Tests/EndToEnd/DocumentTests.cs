@@ -10,8 +10,12 @@ namespace LockService.Api.Tests.EndToEnd;
 /// Runs the examples in the documentation and compares their output with what the pages show. Each section runs in its own shell and
 /// directory. All sections run in order and then in reverse, which shows that none depends on another or on an empty store.
 /// </summary>
+/// <remarks>
+/// The examples also run behind the shipped HAProxy, which sends header names in lower case. The service serves a proxy's requests only
+/// with <c>Anonymous=true</c>.
+/// </remarks>
 [Trait("Category", "Integration")]
-public sealed class DocumentTests() : ClusterTests(1, "--LockService:Bridges=shared-*=kazoo:/app/locks")
+public sealed class DocumentTests() : ClusterTests(1, "--LockService:Bridges=shared-*=kazoo:/app/locks", "--LockService:Anonymous=true")
 {
     private const string End = "--end-of-response--";
 
@@ -22,13 +26,14 @@ public sealed class DocumentTests() : ClusterTests(1, "--LockService:Bridges=sha
     private static readonly TimeSpan s_deadline = TimeSpan.FromMinutes(2);
 
     [Fact]
-    public async Task Every_example_prints_what_is_shown_when_run_twice_in_different_orders()
+    public async Task Every_example_prints_what_is_shown_directly_and_then_in_reverse_order_behind_HAProxy()
     {
         string[] pages = ["examples/README.md", .. Pages("docs").Except(Pages("docs/tutorials"))];
         DocumentSection[] sections = [.. pages.SelectMany(DocumentSection.Read)];
 
         Assert.True(sections.Sum(section => section.Examples.Count) > 80, "the examples were not found");
-        await CompareAsync(sections.Concat(sections.Reverse()));
+        await CompareAsync(sections, Cluster.One.Address);
+        await CompareBehindHAProxyAsync(sections.Reverse());
     }
 
     [Fact]
@@ -45,7 +50,7 @@ public sealed class DocumentTests() : ClusterTests(1, "--LockService:Bridges=sha
         // A rejected acquire must report its error, and must not overwrite the saved lease.
         var rejected = new DocumentExample($"({acquire.Command}) 2>&1 | grep -o 'error: 409'", "error: 409");
         quickStart.Examples.AddRange(acquire, rejected, keepId, renew, renew, release, acquire, keepId, release);
-        await CompareAsync([quickStart]);
+        await CompareBehindHAProxyAsync([quickStart]);
     }
 
     [Fact]
@@ -54,7 +59,7 @@ public sealed class DocumentTests() : ClusterTests(1, "--LockService:Bridges=sha
         DocumentSection[] tutorials = [.. Pages("docs/tutorials").SelectMany(DocumentSection.Read)];
 
         Assert.True(tutorials.Length >= 4, "the tutorials were not found");
-        await CompareAsync(tutorials);
+        await CompareBehindHAProxyAsync(tutorials);
     }
 
     private static IEnumerable<string> Pages(string folder) =>
@@ -63,12 +68,18 @@ public sealed class DocumentTests() : ClusterTests(1, "--LockService:Bridges=sha
             .Select(page => $"{folder}/{Path.GetRelativePath(Repository.File(folder), page)}")
             .Order();
 
-    private async Task CompareAsync(IEnumerable<DocumentSection> sections)
+    private async Task CompareBehindHAProxyAsync(IEnumerable<DocumentSection> sections)
+    {
+        using ShippedProxy proxy = await ShippedProxy.StartAsync(ShippedProxy.HAProxy, Cluster.One.Address.Port);
+        await CompareAsync(sections, proxy.Address);
+    }
+
+    private async Task CompareAsync(IEnumerable<DocumentSection> sections, Uri address)
     {
         var wrong = new List<string>();
         foreach (DocumentSection section in sections)
         {
-            string[] responses = await RunAsync(section);
+            string[] responses = await RunAsync(section, address);
             Assert.True(responses.Length == section.Examples.Count, $"{section.Title} ended early:\n{string.Join('\n', responses)}");
             wrong.AddRange(
                 section
@@ -82,7 +93,7 @@ public sealed class DocumentTests() : ClusterTests(1, "--LockService:Bridges=sha
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));
     }
 
-    private async Task<string[]> RunAsync(DocumentSection section)
+    private async Task<string[]> RunAsync(DocumentSection section, Uri address)
     {
         var script = new StringBuilder();
         foreach (DocumentExample example in section.Examples)
@@ -91,12 +102,12 @@ public sealed class DocumentTests() : ClusterTests(1, "--LockService:Bridges=sha
         }
 
         // Replace the addresses in the documentation with those of the test cluster.
-        script.Replace("localhost:8080", Cluster.One.Address.Authority).Replace("127.0.0.1:2181", Cluster.ZooKeeper.ConnectString);
+        script.Replace("localhost:8080", address.Authority).Replace("127.0.0.1:2181", Cluster.ZooKeeper.ConnectString);
         string directory = Directory.CreateTempSubdirectory("lockservice-documents-").FullName;
         File.CreateSymbolicLink(Path.Combine(directory, "examples"), Repository.File("examples"));
         var start = new ProcessStartInfo("bash", ["-c", script.ToString()]) { WorkingDirectory = directory, RedirectStandardOutput = true };
         start.Environment["PATH"] = s_path;
-        start.Environment["LOCKSERVICE_URL"] = Cluster.One.Address.ToString().TrimEnd('/');
+        start.Environment["LOCKSERVICE_URL"] = address.ToString().TrimEnd('/');
         start.Environment["TZ"] = Lockctl.TimeZones.Today;
         using Process bash = Process.Start(start)!;
         var output = new ConcurrentQueue<string?>();
