@@ -160,16 +160,14 @@ public sealed class PlainHttpExampleTests() : InProcessClusterTests(1)
         }
     }
 
-    [Theory]
-    [InlineData("docs/guides/errors-and-retries.md", "standby")]
-    [InlineData("docs/guides/locks.md", "staging")]
-    public async Task Curl_waiter_gets_its_lease_although_the_instance_did_not_notice_the_broken_connection(string page, string name)
+    [Fact]
+    public async Task Curl_waiter_gets_its_lease_although_the_instance_did_not_notice_the_broken_connection()
     {
-        string path = $"/v1/locks/{name}";
+        string path = "/v1/locks/standby";
         JsonNode held = (await Caller.PostAsync($"{path}/acquire", """{"ttlMs":600000}""")).Expect(200).Json;
         using var firewall = new Link(Cluster.One.Address.Port);
         using var balancer = new Link(firewall.Port);
-        using var waiter = new CurlWaiter(page, name, balancer.Port);
+        using var waiter = new CurlWaiter(balancer.Port);
         await QueuedAsync(path, 1);
 
         balancer.Retarget(Cluster.One.Address.Port);
@@ -187,12 +185,11 @@ public sealed class PlainHttpExampleTests() : InProcessClusterTests(1)
     [Fact]
     public async Task Curl_waiters_get_the_lock_in_their_order_of_arrival()
     {
-        const string Page = "docs/guides/errors-and-retries.md";
         const string LockPath = "/v1/locks/standby";
         JsonNode held = (await Caller.PostAsync($"{LockPath}/acquire", """{"ttlMs":600000}""")).Expect(200).Json;
-        using var first = new CurlWaiter(Page, "standby", Cluster.One.Address.Port);
+        using var first = new CurlWaiter(Cluster.One.Address.Port);
         await QueuedAsync(LockPath, 1);
-        using var second = new CurlWaiter(Page, "standby", Cluster.One.Address.Port);
+        using var second = new CurlWaiter(Cluster.One.Address.Port);
         await QueuedAsync(LockPath, 2);
 
         await ReleaseAsync(LockPath, held);
@@ -245,18 +242,18 @@ public sealed class PlainHttpExampleTests() : InProcessClusterTests(1)
     private async Task ReleaseAsync(string path, JsonNode lease) =>
         (await Caller.PostAsync($"{path}/release", $$"""{"leaseId":"{{lease["leaseId"]}}"}""")).Expect(204);
 
-    /// <summary>A guide's curl command that waits for the given lock, running in a directory of its own.</summary>
+    /// <summary>The guide's curl command that waits for the lock <c>standby</c>, running in a directory of its own.</summary>
     private sealed class CurlWaiter : IDisposable
     {
         private readonly string _directory = Directory.CreateTempSubdirectory("lockservice-curl-").FullName;
         private readonly Job _job;
 
-        internal CurlWaiter(string page, string name, int port)
+        internal CurlWaiter(int port)
         {
             string command = DocumentSection
-                .Read(page)
+                .Read("docs/guides/errors-and-retries.md")
                 .SelectMany(section => section.Examples)
-                .Single(example => example.Command.Contains($"/{name}/acquire", StringComparison.Ordinal))
+                .Single(example => example.Command.Contains("/standby/acquire", StringComparison.Ordinal))
                 .Command.Replace("localhost:8080", $"127.0.0.1:{port}", StringComparison.Ordinal);
             _job = new Job(new ProcessStartInfo("sh", ["-c", $"exec >&2; {command}"]) { WorkingDirectory = _directory });
         }

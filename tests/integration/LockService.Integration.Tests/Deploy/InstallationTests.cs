@@ -70,7 +70,7 @@ public sealed class InstallationTests
     public Task Setting_the_repository_address_leaves_no_placeholder() => Shell.RunAsync("set-repository.sh");
 
     [Fact]
-    public Task Documented_manual_setup_starts_three_instances_and_three_ZooKeepers_with_keys_and_TLS() => Shell.RunAsync("by-hand.sh");
+    public Task Manual_setup_starts_three_instances_and_three_ZooKeepers_with_keys_and_TLS() => Shell.RunAsync("by-hand.sh");
 
     [Fact]
     public Task Documented_zoo_cfg_gets_no_warning_and_its_backups_continue_when_the_leader_fails() => Shell.RunAsync("own-ensemble.sh");

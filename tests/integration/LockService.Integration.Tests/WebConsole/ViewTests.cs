@@ -11,6 +11,13 @@ namespace LockService.Integration.Tests.WebConsole;
 /// Loads every view and checks its layout and accessibility. With <c>LOCKSERVICE_SCREENSHOTS=1</c> it also updates the screenshots that
 /// <c>docs/operations/console.md</c> uses.
 /// </summary>
+/// <remarks>
+/// To retake the screenshots, install the Debian packages <c>chromium</c> and <c>libfaketime</c>, and run:
+/// <code>
+/// LOCKSERVICE_SCREENSHOTS=1 dotnet test --project tests/integration/LockService.Integration.Tests \
+///   --filter 'Category=Integration&amp;FullyQualifiedName~ViewTests.Every_view_loads'
+/// </code>
+/// </remarks>
 public sealed class ViewTests(ConsoleFixture fixture) : IClassFixture<ConsoleFixture>
 {
     /// <summary>The views, each with a text that appears once it has loaded.</summary>
