@@ -50,6 +50,10 @@ public record Problem
     [JsonPropertyOrder(1)]
     public IReadOnlyList<string>? Lost { get; init; }
 
+    /// <summary>For `lease-lost` from extend: the lease id in `lost` if its delivery has reached the queue's `maxHoldMs`, and otherwise empty.</summary>
+    [JsonPropertyOrder(1)]
+    public IReadOnlyList<string>? OutOfTime { get; init; }
+
     /// <summary>
     /// The suggested delay before a retry, in milliseconds. The `Retry-After` header has the same delay, rounded up to seconds.
     /// </summary>

@@ -61,7 +61,7 @@ public sealed class ReadIsolationTests
                         await busy.Queues.AckAsync("q", [delivery], default);
                         break;
                     default:
-                        Assert.Empty(await busy.Queues.ExtendAsync("q", [delivery], null, default));
+                        Assert.Empty((await busy.Queues.ExtendAsync("q", [delivery], null, default)).Lost);
                         break;
                 }
             }

@@ -175,7 +175,7 @@ public sealed class ResentRequestTests
             "renew once" => async at => Assert.NotNull(await at.Once.RenewAsync(name, lease, null, default)),
             "renew member" => async at => Assert.NotNull(await at.Groups.RenewAsync("g", lease, null, null, null, default)),
             "renew in bulk" => async at => Assert.Single((await at.BulkLeases.RenewAsync([lease], null, default)).Renewed),
-            "extend" => async at => Assert.Empty(await at.Queues.ExtendAsync("q", [lease], null, default)),
+            "extend" => async at => Assert.Empty((await at.Queues.ExtendAsync("q", [lease], null, default)).Lost),
             "ack" => at => at.Queues.AckAsync("q", [lease], default),
             "nack" => at => at.Queues.NackAsync("q", [lease], TimeSpan.Zero, default),
             "release lock" => at => at.Locks.ReleaseAsync(name, lease),

@@ -226,7 +226,7 @@ public sealed class WriteIsolationTests
             ("resign", holder, async () => Assert.True(await instance.Elections.ResignAsync("e", leader))),
             ("leave", holder, async () => Assert.True(await instance.Groups.LeaveAsync("g", member))),
             ("extend", RequestClass.Extension, async () =>
-                Assert.Empty(await instance.Queues.ExtendAsync("q", deliveries[2..], null, default))
+                Assert.Empty((await instance.Queues.ExtendAsync("q", deliveries[2..], null, default)).Lost)
             ),
             ("ack", RequestClass.Ack, async () => Assert.Empty(await instance.Queues.AckAsync("q", [deliveries[2]], default))),
             ("nack", RequestClass.Ack, async () =>

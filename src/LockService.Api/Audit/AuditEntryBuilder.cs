@@ -23,6 +23,11 @@ internal static class AuditEntryBuilder
         string code = problem is null ? "" : $" {problem.Code}";
         string message =
             $"{context.Principal ?? CallerAddress.Of(context)} sent {context.Request.Method} {route}{resources}, and got {context.Response.StatusCode}{code}";
+        if (context.Features.Get<AuditedPurge>() is { } purge)
+        {
+            message += $". {purge}";
+        }
+
         return new AuditEntry(message, names) { Request = context, Problem = problem };
     }
 

@@ -117,6 +117,20 @@ internal static class AuditLineFormatter
         json.WriteNumber("Status"u8, context.Response.StatusCode);
         WriteIfPresent(json, "Code"u8, problem?.Code);
         WriteIfPresent(json, "Reason"u8, ReasonOf(context, problem, names));
+        if (context.Features.Get<AuditedPurge>() is { } purge)
+        {
+            WritePurge(json, purge);
+        }
+    }
+
+    private static void WritePurge(Utf8JsonWriter json, AuditedPurge purge)
+    {
+        WriteIfPresent(json, "GroupId"u8, purge.GroupId);
+        json.WriteString("MessageState"u8, purge.State);
+        if (purge.Count is { } count)
+        {
+            json.WriteNumber("Purged"u8, count);
+        }
     }
 
     private static void WriteIfPresent(Utf8JsonWriter json, ReadOnlySpan<byte> field, string? value)

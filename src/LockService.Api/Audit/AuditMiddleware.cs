@@ -11,7 +11,7 @@ namespace LockService.Api.Audit;
 
 /// <summary>
 /// Middleware that decides which requests go into the <see cref="AuditLog"/>: the history of leases, administrative changes, and requests
-/// rejected by authentication, authorization or a quota. Routine traffic is opt-in. Lease ids, API keys and bodies are never logged.
+/// rejected by authentication, authorization or a quota. Routine traffic is opt-in. Lease ids, API keys and payloads are never logged.
 /// </summary>
 internal sealed class AuditMiddleware(RequestDelegate next, IOptions<GuardOptions> guards, AuditLog log, BackgroundAuditWriter auditWriter)
 {

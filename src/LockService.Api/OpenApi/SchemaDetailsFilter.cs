@@ -40,7 +40,7 @@ internal sealed class SchemaDetailsFilter : ISchemaFilter
                     ApplyAttributes(property, name, member);
                 }
 
-                properties[name] = WithNull(property, isRequest ? !IsRequired(member) : IsAlwaysPresent(member));
+                properties[name] = WithNull(property, isRequest ? AcceptsNull(member) : IsAlwaysPresent(member));
             }
         }
 
@@ -90,8 +90,9 @@ internal sealed class SchemaDetailsFilter : ISchemaFilter
                 member.SetMethod is { } set && !set.ReturnParameter.GetRequiredCustomModifiers().Contains(typeof(IsExternalInit))
             );
 
-    /// <summary>In a request, null is equivalent to an omitted field, so every optional field is nullable.</summary>
-    private static bool IsRequired(PropertyInfo member) => member.GetCustomAttribute<RequiredAttribute>() is not null;
+    /// <summary>In a request, null is equivalent to an omitted field, unless it would drop a filter or a condition.</summary>
+    private static bool AcceptsNull(PropertyInfo member) =>
+        !member.IsDefined(typeof(RequiredAttribute)) && !member.IsDefined(typeof(RejectNullAttribute));
 
     /// <summary>A response field is nullable only if it is always written. Other fields are omitted instead of being null.</summary>
     private static bool IsAlwaysPresent(PropertyInfo member) =>

@@ -11,15 +11,16 @@ using Microsoft.OpenApi;
 namespace LockService.Api.Queues;
 
 /// <summary>The query parameters for listing a queue's messages.</summary>
-/// <param name="State">The state of the messages to list.</param>
+/// <param name="State">The state of the messages to list; null for all, which needs a group.</param>
 /// <param name="Limit">The page size, from 1 to 1,000.</param>
 /// <param name="After">The cursor of the previous page, or empty for the first page.</param>
 /// <param name="GroupId">The only group to list; null for all messages.</param>
-internal readonly partial record struct MessageQuery(MessageState State, int Limit, string After, string? GroupId)
+internal readonly partial record struct MessageQuery(MessageState? State, int Limit, string After, string? GroupId)
     : IEndpointParameterMetadataProvider
 {
     private const string StateParameter = "state";
     private const string GroupParameter = "groupId";
+    private const string AllStates = "all";
 
     /// <summary>Matches a message id or the empty string.</summary>
     private const string Pattern = "^([0-9a-f]{16}-[0-9a-f]{8}-[0-9]-[0-9]{1,19}(-[0-9]{1,19}(-[0-9a-f]{16})?)?(-[0-9]{1,3}k)?)?$";
@@ -49,10 +50,17 @@ internal readonly partial record struct MessageQuery(MessageState State, int Lim
         var state = new OpenApiSchema
         {
             Type = JsonSchemaType.String,
-            Enum = [.. States.Select(state => (JsonNode)state)],
+            Enum = [.. States.Append(AllStates).Select(state => (JsonNode)state)],
             Default = States[0],
         };
-        builder.Metadata.Add(new ParameterMetadata(ParameterLocation.Query, StateParameter, "The state of the messages to list.", state));
+        builder.Metadata.Add(
+            new ParameterMetadata(
+                ParameterLocation.Query,
+                StateParameter,
+                "The state of the messages to list. `all` requires `groupId`.",
+                state
+            )
+        );
         builder.Metadata.Add(
             new ParameterMetadata(ParameterLocation.Query, GroupParameter, "List only this message group.", s_groupId.ToSchema())
         );
@@ -68,12 +76,18 @@ internal readonly partial record struct MessageQuery(MessageState State, int Lim
         );
     }
 
-    private static MessageState ReadState(IQueryCollection query, RequestErrors errors)
+    private static MessageState? ReadState(IQueryCollection query, RequestErrors errors)
     {
-        int state = States.ToList().IndexOf(PageQuery.ReadOne(query, StateParameter, errors) ?? States[0]);
+        string word = PageQuery.ReadOne(query, StateParameter, errors) ?? States[0];
+        if (word == AllStates && query.ContainsKey(GroupParameter))
+        {
+            return null;
+        }
+
+        int state = States.ToList().IndexOf(word);
         if (state < 0)
         {
-            errors.Add(StateParameter, "must be ready, delayed, leased or dead.");
+            errors.Add(StateParameter, "must be ready, delayed, leased or dead. With groupId, it may also be all.");
         }
 
         return (MessageState)Math.Max(0, state);

@@ -32,6 +32,7 @@ internal static class QueueExamples
             ["setQueue"] = """{ "maxLength": 100000, "maxDeliveries": 5, "backoffMs": 1000 }""",
             ["redriveMessages"] = $$"""{ "messageIds": ["{{Message}}"] }""",
             ["purgeMessages"] = """{ "state": "dead" }""",
+            ["purgeGroup"] = """{ "groupId": "customer-7", "state": "all" }""",
             ["changeMessage"] = """{ "delayMs": 0 }""",
             ["extendMessages"] = $$"""{ "leaseIds": ["{{Examples.LeasePlaceholder}}"], "leaseMs": 600000 }""",
         },
@@ -67,7 +68,8 @@ internal static class QueueExamples
 
                 """,
             ["purgeMessages"] = """{ "purged": 3 }""",
-            ["extendMessages"] = """{ "extended": 1, "lost": [] }""",
+            ["purgeGroup"] = """{ "purged": 3, "leased": 0 }""",
+            ["extendMessages"] = """{ "extended": 1, "lost": [], "outOfTime": [] }""",
         },
     };
 }

@@ -49,6 +49,16 @@ internal static class QueueTranslation
             _ => Recipes.Queues.DeliveryEnd.Failed,
         };
 
+    /// <returns>Null for every state except leased.</returns>
+    internal static MessageState? ToRecipe(this PurgedState state) =>
+        state switch
+        {
+            PurgedState.Ready => MessageState.Ready,
+            PurgedState.Delayed => MessageState.Delayed,
+            PurgedState.Dead => MessageState.Dead,
+            _ => null,
+        };
+
     /// <summary>Returns the settings with the fields that the request has replaced.</summary>
     /// <exception cref="ProblemException">The request contradicts a setting that it omits.</exception>
     internal static QueueSettings ApplyTo(this SetQueueRequest request, QueueSettings current)

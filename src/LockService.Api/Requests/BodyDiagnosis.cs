@@ -5,6 +5,7 @@ using System.Text.Json.Serialization.Metadata;
 using LockService.Api.Access;
 using LockService.Api.Problems;
 using LockService.Contracts;
+using LockService.Contracts.Queues;
 
 namespace LockService.Api.Requests;
 
@@ -55,14 +56,23 @@ internal static class BodyDiagnosis
         foreach (JsonProperty field in json.EnumerateObject())
         {
             string path = prefix + field.Name;
-            Type? fieldType = type.ElementType ?? Array.Find(known, property => property.Name == field.Name)?.PropertyType;
+            JsonPropertyInfo? member = Array.Find(known, property => property.Name == field.Name);
+            Type? fieldType = type.ElementType ?? member?.PropertyType;
             if (!seen.Add(field.Name))
             {
                 errors.Add(path, "is given more than once.");
             }
+            else if (type.Type == typeof(PurgeRequest) && field.NameEquals("groupId"))
+            {
+                errors.Add(path, "is not a field of purge. To purge one group, use POST /v1/queues/{name}/purge-group.");
+            }
             else if (fieldType is null)
             {
                 errors.Add(path, $"is not a known field; the fields are {string.Join(", ", known.Select(property => property.Name))}.");
+            }
+            else if (field.Value.ValueKind == JsonValueKind.Null && member is not null && RequestJson.RejectsNull(member))
+            {
+                errors.Add(path, "must not be null. Send a value, or omit the field if the request is meant to apply without it.");
             }
             else if (CheckValue(field.Value, RequestJson.Of(fieldType), path, errors))
             {

@@ -5,12 +5,14 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using LockService.Contracts;
+using LockService.Contracts.Validation;
 
 namespace LockService.Api.Requests;
 
 /// <summary>
 /// Strict JSON settings for requests, so that no input is silently ignored. Unknown fields, duplicate fields and quoted numbers are
-/// rejected. Null is treated as an omitted field, because generated clients send null for fields that are not set.
+/// rejected. Null is treated as an omitted field, because generated clients send null for fields that are not set. The
+/// exceptions have a <see cref="RejectNullAttribute"/>.
 /// </summary>
 internal static class RequestJson
 {
@@ -36,6 +38,9 @@ internal static class RequestJson
 
     internal static JsonTypeInfo Of(Type type) => s_options.GetTypeInfo(type);
 
+    internal static bool RejectsNull(JsonPropertyInfo member) =>
+        member.AttributeProvider?.IsDefined(typeof(RejectNullAttribute), inherit: true) == true;
+
     private static void TakeNullAsLeftOut(JsonTypeInfo type)
     {
         if (type.Kind != JsonTypeInfoKind.Object || type.CreateObject is not { } create)
@@ -46,7 +51,11 @@ internal static class RequestJson
         object empty = create();
         foreach (JsonPropertyInfo member in type.Properties)
         {
-            if (member.PropertyType.IsValueType)
+            if (RejectsNull(member))
+            {
+                member.IsSetNullable = false;
+            }
+            else if (member.PropertyType.IsValueType)
             {
                 UseDefault(member, empty);
             }

@@ -100,17 +100,34 @@ internal static class QueueAdminCommands
             CommonOptions.GroupId,
             s_ifCount,
             CommonOptions.Reason,
-        }.Writes(async context =>
-        {
-            var request = new PurgeRequest { State = context.Get(state), GroupId = context.Get(CommonOptions.GroupId) };
-            CallResult result = await ChangeAsync(
-                context,
-                queue => CountOf(queue, context.Get(state)),
-                asOf => Call.Post(PathOf(context, "/purge"), request with { AsOf = asOf })
-            );
-            PurgeReply reply = result.Read<PurgeReply>();
-            context.Print(reply, $"{reply.Purged} purged");
-        });
+        }.Writes(context =>
+            context.Get(CommonOptions.GroupId) is { } group
+                ? PurgeGroupAsync(context, group, context.Get(state))
+                : PurgeAsync(context, context.Get(state))
+        );
+    }
+
+    private static async Task PurgeAsync(CommandContext context, PurgedState state)
+    {
+        CallResult result = await ChangeAsync(
+            context,
+            queue => CountOf(queue, state),
+            asOf => Call.Post(PathOf(context, "/purge"), new PurgeRequest { State = state, AsOf = asOf })
+        );
+        PurgeReply reply = result.Read<PurgeReply>();
+        context.Print(reply, $"{reply.Purged} purged");
+    }
+
+    private static async Task PurgeGroupAsync(CommandContext context, string group, PurgedState state)
+    {
+        var request = new PurgeGroupRequest { GroupId = group, State = state };
+        CallResult result = await ChangeAsync(
+            context,
+            queue => CountOf(queue, state),
+            asOf => Call.Post(PathOf(context, "/purge-group"), request with { AsOf = asOf })
+        );
+        PurgeGroupReply reply = result.Read<PurgeGroupReply>();
+        context.Print(reply, $"{reply.Purged} purged");
     }
 
     private static CliCommand Delete() =>

@@ -20,4 +20,8 @@ public sealed record NackReply([property: Required] int Nacked, [property: Requi
 /// The ids of the leases that were not extended, because they had already ended, the message's `ttlMs` has expired, or the
 /// delivery has reached the queue's `maxHoldMs`.
 /// </param>
-public sealed record ExtendReply([property: Required] int Extended, [property: Required] IReadOnlyList<string> Lost);
+public sealed record ExtendReply([property: Required] int Extended, [property: Required] IReadOnlyList<string> Lost)
+{
+    /// <summary>The ids in `lost` that were not extended because their deliveries have reached the queue's `maxHoldMs`.</summary>
+    public IReadOnlyList<string>? OutOfTime { get; init; }
+}

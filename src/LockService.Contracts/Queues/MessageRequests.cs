@@ -38,13 +38,26 @@ public sealed record PurgeRequest
     [Required]
     public PurgedState? State { get; set; }
 
+    /// <summary>The `asOf` of a queue state that you have read. Messages that were enqueued or have changed since are kept.</summary>
+    [RejectNull]
+    public string? AsOf { get; set; }
+}
+
+/// <summary>A request to delete the messages of one group that are in a given state.</summary>
+public sealed record PurgeGroupRequest
+{
+    /// <summary>The group.</summary>
+    [Required, Text(NewMessage.MaxKeyLength)]
+    public string GroupId { get; set; } = "";
+
     /// <summary>
-    /// Delete only messages of this group. To cancel a group, use the state `all`: deleting only its dead letter lets the rest continue.
+    /// The state of the messages to delete. To cancel the group, use `all`: deleting only its dead letter lets the rest continue.
     /// </summary>
-    [Text(NewMessage.MaxKeyLength)]
-    public string? GroupId { get; set; }
+    [Required]
+    public PurgedState? State { get; set; }
 
     /// <summary>The `asOf` of a queue state that you have read. Messages that were enqueued or have changed since are kept.</summary>
+    [RejectNull]
     public string? AsOf { get; set; }
 }
 
@@ -69,9 +82,10 @@ public enum PurgedState
 public sealed record RedriveRequest
 {
     /// <summary>Requeue only the dead letters with these ids. Ids of other messages are ignored. If omitted, all are requeued.</summary>
-    [ItemCount(1, AckRequest.MaxLeases)]
+    [RejectNull, ItemCount(1, AckRequest.MaxLeases)]
     public IReadOnlyList<string>? MessageIds { get; set; }
 
     /// <summary>The `asOf` of a queue state that you have read. Messages that have become dead letters since are not requeued.</summary>
+    [RejectNull]
     public string? AsOf { get; set; }
 }

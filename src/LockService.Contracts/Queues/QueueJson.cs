@@ -24,4 +24,6 @@ namespace LockService.Contracts.Queues;
 [JsonSerializable(typeof(ChangeMessageRequest))]
 [JsonSerializable(typeof(PurgeRequest))]
 [JsonSerializable(typeof(PurgeReply))]
+[JsonSerializable(typeof(PurgeGroupRequest))]
+[JsonSerializable(typeof(PurgeGroupReply))]
 internal sealed partial class QueueJson : JsonSerializerContext;

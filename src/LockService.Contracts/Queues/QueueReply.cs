@@ -184,6 +184,13 @@ public enum DeliveryEnd
 /// <param name="Purged">The number of messages deleted.</param>
 public sealed record PurgeReply([property: Required] long Purged);
 
+/// <summary>The result of a group's purge.</summary>
+/// <param name="Purged">The number of messages deleted.</param>
+/// <param name="Leased">
+/// The number of the group's messages that were kept because they were leased. If such a delivery fails, its message is retried.
+/// </param>
+public sealed record PurgeGroupReply([property: Required] long Purged, [property: Required] long Leased);
+
 /// <summary>The result of a redrive.</summary>
 /// <param name="Redriven">The number of dead letters requeued.</param>
 public sealed record RedriveReply([property: Required] long Redriven);

@@ -119,7 +119,7 @@ internal sealed class ConsumerRequestHandler(
     }
 
     /// <inheritdoc cref="QueueRecipe.ExtendAsync" path="/summary"/>
-    internal Task<IReadOnlyList<string>> ExtendAsync(
+    internal Task<ExtendResult> ExtendAsync(
         LocalQueue queue,
         IReadOnlyList<string> leaseIds,
         TimeSpan? lease,

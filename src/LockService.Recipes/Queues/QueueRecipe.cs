@@ -206,14 +206,8 @@ internal sealed class QueueRecipe(
     /// <param name="leaseIds">The leases.</param>
     /// <param name="lease">The new duration, 500 ms to 24 h. If it is null or shorter, a lease keeps its duration.</param>
     /// <param name="cancellationToken">Cancels the call, at the latest when its write has ended. The write may still be applied.</param>
-    /// <returns>The ids of the leases that had already ended.</returns>
     /// <inheritdoc cref="AckAsync" path="/exception"/>
-    public Task<IReadOnlyList<string>> ExtendAsync(
-        string name,
-        IReadOnlyList<string> leaseIds,
-        TimeSpan? lease,
-        CancellationToken cancellationToken
-    )
+    public Task<ExtendResult> ExtendAsync(string name, IReadOnlyList<string> leaseIds, TimeSpan? lease, CancellationToken cancellationToken)
     {
         AcquireOptions.ThrowIfInvalidTtl(lease ?? TimeSpan.FromSeconds(1));
         ArgumentNullException.ThrowIfNull(leaseIds);

@@ -100,6 +100,30 @@ public sealed partial class AuditHistoryTests(AuditedService service) : IClassFi
     }
 
     [Fact]
+    public async Task Purge_is_logged_with_its_group_state_and_count()
+    {
+        const string messages = """{"messages":[{"body":1,"groupId":"g"},{"body":2,"groupId":"g"},{"body":3}]}""";
+        (await Caller.PostAsync("/v1/queues/purged/enqueue", messages)).Expect(201);
+
+        (await Caller.PostAsync("/v1/queues/purged/purge-group", """{"groupId":"g","state":"all"}""")).Expect(200);
+        await HistoryAsync("purged", 1);
+        (await Caller.PostAsync("/v1/queues/purged/purge", """{"state":"ready"}""")).Expect(200);
+
+        JsonNode[] lines = await HistoryAsync("purged", 2);
+        Assert.Equal(
+            [("g", "all", 2), (null, "ready", 1)],
+            lines
+                .Select(line => line["State"]!)
+                .Select(state => ((string?)state["GroupId"], (string?)state["MessageState"], (int)state["Purged"]!))
+        );
+        Assert.EndsWith(
+            "The purge of the state 'all' in the group 'g' deleted 2 of the messages",
+            SentenceOf(lines[0]),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
     public async Task Transaction_logs_the_administrative_operations_of_the_branch_that_ran()
     {
         const string body = """

@@ -53,7 +53,7 @@ internal sealed partial class ReferencePages(JsonObject document)
                 "Every operation with its fields, defaults, ranges and errors. The service also serves this reference as an [OpenAPI document](../../../openapi.yaml) at `/openapi.yaml`, and in Swagger UI at `/swagger`.\n\n"
             )
             .Append(
-                "- Durations are integers in milliseconds. Timestamps are RFC 3339 in UTC.\n- Lengths in bytes are those of UTF-8.\n- In a request, `null` is treated as an omitted field, and unknown fields are rejected. Labels and keys, such as `owner`, must not contain control characters.\n"
+                "- Durations are integers in milliseconds. Timestamps are RFC 3339 in UTC.\n- Lengths in bytes are those of UTF-8.\n- In a request, `null` is treated as an omitted field, except that `asOf`, `messageIds` and `if` reject it. Unknown fields are rejected. Labels and keys, such as `owner`, must not contain control characters.\n"
             )
             .Append(
                 "- Each operation states the [permission](../../operations/security.md#permissions) that it needs if the service has authentication. `admin` includes `use`, which includes `read`.\n"

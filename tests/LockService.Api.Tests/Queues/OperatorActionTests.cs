@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using LockService.Testing;
 using Xunit;
 
 namespace LockService.Api.Tests.Queues;
@@ -121,8 +122,8 @@ public sealed class OperatorActionTests(ServiceFixture fixture)
         JsonNode listed = Assert.Single(page.Json["items"]!.AsArray())!;
         Assert.Equal((waiting, dead), ((string)listed["messageId"]!, (string)listed["blockedBy"]!));
 
-        Assert.Equal("""{"purged":2}""", (await PostAsync("purge", $$"""{"state":"all","groupId":"{{group}}"}""")).Body);
-        Assert.Equal("""{"purged":1}""", (await PostAsync("purge", """{"state":"all","groupId":"healthy"}""")).Body);
+        Assert.Equal("""{"purged":2,"leased":0}""", (await PostAsync("purge-group", $$"""{"state":"all","groupId":"{{group}}"}""")).Body);
+        Assert.Equal("""{"purged":1,"leased":1}""", (await PostAsync("purge-group", """{"state":"all","groupId":"healthy"}""")).Body);
         Assert.Equal(1, (await StateAsync()).Number("leased"));
     }
 
@@ -136,12 +137,89 @@ public sealed class OperatorActionTests(ServiceFixture fixture)
         await EnqueueAsync("""{"body":1}""");
 
         (await fixture.Caller.GetAsync($"{Queue}/messages?groupId={Uri.EscapeDataString(group)}")).ExpectProblem(400, "invalid-request");
-        (await PostAsync("purge", new JsonObject { ["state"] = "all", ["groupId"] = group }.ToJsonString())).ExpectProblem(
+        (await PostAsync("purge-group", new JsonObject { ["state"] = "all", ["groupId"] = group }.ToJsonString())).ExpectProblem(
             400,
             "invalid-request"
         );
 
         Assert.Equal(1, (await StateAsync()).Number("ready"));
+    }
+
+    [Theory]
+    [InlineData("purge", """{"state":"all","groupId":"g"}""", "groupId", "purge-group")]
+    [InlineData("purge", """{"state":"all","groupId":null}""", "groupId", "purge-group")]
+    [InlineData("purge", """{"state":"all","groupId":7}""", "groupId", "purge-group")]
+    [InlineData("purge", """{"state":"all","asOf":null}""", "asOf", "must not be null")]
+    [InlineData("purge-group", """{"state":"all"}""", "groupId", "is required")]
+    [InlineData("purge-group", """{"state":"all","groupId":null}""", "groupId", "is required")]
+    [InlineData("purge-group", """{"groupId":"g","state":null}""", "state", "is required")]
+    [InlineData("purge-group", """{"groupId":"g","state":"all","asOf":null}""", "asOf", "must not be null")]
+    [InlineData("redrive", """{"messageIds":null}""", "messageIds", "must not be null")]
+    [InlineData("redrive", """{"asOf":null}""", "asOf", "must not be null")]
+    public async Task Missing_filter_is_rejected_and_changes_nothing(string command, string json, string field, string error)
+    {
+        await EnqueueAsync("""{"body":1,"groupId":"g"}""");
+        await RejectNextAsync();
+
+        Response rejected = (await PostAsync(command, json)).ExpectProblem(400, "invalid-request");
+
+        rejected.ExpectErrors(field);
+        Assert.Contains(error, rejected.Text("detail"), StringComparison.Ordinal);
+        Assert.Equal(1, (await StateAsync()).Number("deadLettered"));
+    }
+
+    [Fact]
+    public async Task Transaction_with_null_conditions_is_rejected_and_changes_nothing()
+    {
+        string json = $$"""{"if":null,"then":[{"enqueue":{"queue":"{{_name}}","messages":[{"body":1}]} }]}""";
+
+        (await fixture.Caller.PostAsync("/v1/transactions", json)).ExpectProblem(400, "invalid-request").ExpectErrors("if");
+
+        (await fixture.Caller.GetAsync(Queue)).Expect(404);
+    }
+
+    [Fact]
+    public async Task List_of_all_states_shows_the_message_that_holds_up_its_group()
+    {
+        string head = await EnqueueAsync("""{"body":1,"groupId":"g"}""");
+        await EnqueueAsync("""{"body":2,"groupId":"g"}""");
+        await EnqueueAsync("""{"body":3,"groupId":"g","delayMs":600000}""");
+        await EnqueueAsync("""{"body":4,"groupId":"other"}""");
+        JsonNode leased = await DequeueAsync();
+        Assert.Equal([("leased", null), ("ready", null), ("delayed", null)], await ListAsync());
+
+        (await PostAsync("nack", $$"""{{{LeasesOf(leased)}},"outcome":"rejected"}""")).Expect(200);
+        Assert.Equal([("dead", null), ("ready", head), ("delayed", head)], await ListAsync());
+        (await fixture.Caller.GetAsync($"{Queue}/messages?state=all")).ExpectProblem(400, "invalid-request").ExpectErrors("state");
+
+        async Task<(string?, string?)[]> ListAsync()
+        {
+            Response page = (await fixture.Caller.GetAsync($"{Queue}/messages?state=all&groupId=g")).Expect(200);
+            return [.. page.Json["items"]!.AsArray().Select(item => ((string?)item!["state"], (string?)item["blockedBy"]))];
+        }
+    }
+
+    [Fact]
+    public async Task Extension_names_the_lease_that_ran_out_of_time_and_no_lease_that_has_ended()
+    {
+        (await fixture.Caller.SendAsync(HttpMethod.Put, Queue, """{"maxHoldMs":500}""")).Expect(200);
+        await EnqueueAsync("""{"body":1}""");
+        await EnqueueAsync("""{"body":2}""");
+        JsonNode acked = await DequeueAsync();
+        (await PostAsync("ack", $"{{{LeasesOf(acked)}}}")).Expect(200);
+        JsonNode hung = await DequeueAsync();
+        string expected = $"[\"{hung["leaseId"]}\"]";
+
+        await Eventually.TrueAsync("the limit is reached", async () =>
+            (int)(await PostAsync("extend", $"{{{LeasesOf(hung)}}}")).Status == 410
+        );
+
+        Response alone = (await PostAsync("extend", $"{{{LeasesOf(hung)}}}")).ExpectProblem(410, "lease-lost");
+        Assert.Equal(expected, alone.Json["outOfTime"]!.ToJsonString());
+        Assert.Contains("ran out of time", alone.Text("detail"), StringComparison.Ordinal);
+        Response both = (await PostAsync("extend", $$"""{"leaseIds":["{{acked["leaseId"]}}","{{hung["leaseId"]}}"]}""")).Expect(200);
+        Assert.Equal((2, expected), (both.Json["lost"]!.AsArray().Count, both.Json["outOfTime"]!.ToJsonString()));
+        Assert.Empty((await PostAsync("extend", $"{{{LeasesOf(acked)}}}")).Expect(410).Json["outOfTime"]!.AsArray());
     }
 
     [Fact]

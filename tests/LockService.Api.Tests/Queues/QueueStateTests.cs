@@ -119,7 +119,7 @@ public sealed class QueueStateTests(ServiceFixture fixture)
         {
             message = Assert.Single(await DequeueAsync("""{"leaseMs":500,"waitMs":30000}"""));
             return (await PostAsync("extend", $$"""{"leaseIds":["{{message["leaseId"]}}"],"leaseMs":60000}""")).Body
-                == """{"extended":1,"lost":[]}""";
+                == """{"extended":1,"lost":[],"outOfTime":[]}""";
         });
 
         Assert.Empty(await DequeueAsync("""{"waitMs":1500}"""));

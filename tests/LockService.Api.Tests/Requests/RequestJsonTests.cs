@@ -48,14 +48,19 @@ public sealed class RequestJsonTests
     }
 
     [Theory, MemberData(nameof(Requests))]
-    public void Null_is_treated_as_omitted(Type request)
+    public void Null_is_treated_as_omitted_except_in_a_filter(Type request)
     {
         JsonTypeInfo type = RequestJson.Of(request);
-        IEnumerable<JsonPropertyInfo> members = type.Properties.Where(member => member.PropertyType != typeof(JsonText));
+        IEnumerable<JsonPropertyInfo> members = type.Properties.Where(member =>
+            member.PropertyType != typeof(JsonText) && member.Name is not ("asOf" or "messageIds" or "if")
+        );
         var nulls = new JsonObject(members.Select(member => KeyValuePair.Create<string, JsonNode?>(member.Name, null)));
 
-        Assert.NotEmpty(nulls);
+        Assert.NotEmpty(type.Properties);
         Assert.Equal(JsonSerializer.Deserialize("{}", type), JsonSerializer.Deserialize(nulls.ToJsonString(), type));
+        Assert.All(type.Properties.Where(member => member.Name is "asOf" or "messageIds" or "if"), filter =>
+            Assert.Throws<JsonException>(() => JsonSerializer.Deserialize($$"""{"{{filter.Name}}":null}""", type))
+        );
     }
 
     [Fact]

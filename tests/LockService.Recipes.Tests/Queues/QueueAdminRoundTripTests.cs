@@ -138,7 +138,7 @@ public sealed class QueueAdminRoundTripTests
             {
                 await cluster.PassAsync(TimeSpan.FromMilliseconds(3));
                 TimeSpan began = cluster.Now;
-                Assert.Empty(await instance.Queues.ExtendAsync("q", lease, null, default));
+                Assert.Empty((await instance.Queues.ExtendAsync("q", lease, null, default)).Lost);
                 roundTrips.Add((cluster.Now - began) / (2 * network.Latency));
             }
 

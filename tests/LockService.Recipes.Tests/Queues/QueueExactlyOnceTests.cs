@@ -161,7 +161,7 @@ public abstract class QueueExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunn
             case Change.Nack or Change.LastNack:
                 return string.Join(',', await instance.Queues.NackAsync("q", leases, TimeSpan.Zero, CancellationToken.None));
             case Change.Extension:
-                return string.Join(',', await instance.Queues.ExtendAsync("q", leases, 2 * s_lease, CancellationToken.None));
+                return string.Join(',', (await instance.Queues.ExtendAsync("q", leases, 2 * s_lease, CancellationToken.None)).Lost);
             case Change.Redrive or Change.KeyedRedrive:
                 return $"{await instance.Queues.Messages.RedriveAsync("q", null, key, CancellationToken.None)}";
             case Change.FirstSettings or Change.Settings or Change.KeyedSettings:

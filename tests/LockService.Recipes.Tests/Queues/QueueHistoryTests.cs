@@ -163,8 +163,8 @@ public sealed class QueueHistoryTests(ITestOutputHelper output)
                 long sentAt = checker.Now;
                 IReadOnlyList<string> lost = ["?"];
                 bool? extended = await TriedAsync(async () =>
-                    lost = await instance.CallAsync(queues =>
-                        queues.ExtendAsync("q", [message.LeaseId], 2 * s_lease, CancellationToken.None)
+                    lost = await instance.CallAsync(async queues =>
+                        (await queues.ExtendAsync("q", [message.LeaseId], 2 * s_lease, CancellationToken.None)).Lost
                     )
                 );
                 if (extended == true && lost.Count == 0)

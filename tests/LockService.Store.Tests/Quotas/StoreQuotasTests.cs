@@ -64,7 +64,7 @@ public sealed class StoreQuotasTests : IAsyncLifetime
             default
         );
         Assert.Equal(3, messages.Count);
-        Assert.Empty(await instance.Queues.ExtendAsync("old", [messages[0].LeaseId], TimeSpan.FromMinutes(2), default));
+        Assert.Empty((await instance.Queues.ExtendAsync("old", [messages[0].LeaseId], TimeSpan.FromMinutes(2), default)).Lost);
         Assert.Empty(await instance.Queues.NackAsync("old", [messages[0].LeaseId], TimeSpan.Zero, default, "It takes room."));
         Assert.Null((await instance.Queues.Messages.FindAsync("old", messages[0].MessageId, default))!.Deliveries[0].Reason);
         Assert.Empty(await instance.Queues.AckAsync("old", [messages[1].LeaseId], default));

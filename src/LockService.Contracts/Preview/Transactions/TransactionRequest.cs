@@ -17,7 +17,7 @@ public sealed record TransactionRequest : IValidatableObject
     public const int MaxBytes = 900 * 1024;
 
     /// <summary>The conditions. `then` is applied if all are met or the list is empty.</summary>
-    [ItemCount(0, MaxOperations)]
+    [RejectNull, ItemCount(0, MaxOperations)]
     public IReadOnlyList<TransactionConditionRequest> If { get; set; } = [];
 
     /// <summary>

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using LockService.Recipes.Queues.Deliveries;
 using LockService.Recipes.Queues.Expiry;
 using LockService.Recipes.Queues.Reading;
@@ -9,7 +10,7 @@ using LockService.Store.Instances;
 
 namespace LockService.Recipes.Queues.Administration;
 
-/// <summary>Redrives or purges many messages, one segment at a time.</summary>
+/// <summary>Redrives or purges many messages, about one segment's worth at a time.</summary>
 /// <remarks>
 /// <para>
 /// Consumers can act between two writes, so the order matters. A redrive follows the delivery order. A purge runs against it, so that a
@@ -28,6 +29,9 @@ internal sealed class BulkMessageEditor(
     SharedClock sharedClock
 )
 {
+    /// <summary>The most segments in one step. If they are full, three folders of each still fit into one reply.</summary>
+    private const int MaxSegmentsAtOnce = 24;
+
     /// <summary>Makes dead letters ready again, at their original queue positions and with their delivery counts reset.</summary>
     /// <param name="tailCache">The queue.</param>
     /// <param name="messageIds">The dead letters to redrive; null for all.</param>
@@ -48,10 +52,7 @@ internal sealed class BulkMessageEditor(
             return null;
         }
 
-        selection = selection with
-        {
-            Names = messageIds?.Select(id => DeliveryId.MessageOf(selection.Tree.Incarnation, id)).OfType<MessageName>().ToHashSet(),
-        };
+        selection.Names = messageIds?.Select(id => DeliveryId.MessageOf(selection.Tree.Incarnation, id)).OfType<MessageName>().ToHashSet();
         return await ChangeAsync(selection, Redrive, AddAllAsync, record, cancellationToken);
 
         DeliveryTransition Redrive(ReadyMessage dead) =>
@@ -59,20 +60,18 @@ internal sealed class BulkMessageEditor(
 
         async Task AddAllAsync(SegmentName[] segments, BulkWriter writes)
         {
-            foreach (SegmentName segment in segments.TakeWhile(_ => record?.Collided != true))
+            await foreach (ReadyMessage[] messages in FindAsync(selection, segments, record, cancellationToken))
             {
-                ReadyMessage[] messages = await FindAsync(selection, segment, cancellationToken);
                 await writes.AddAsync(messages.Select(Redrive), cancellationToken);
             }
         }
     }
 
-    /// <summary>Deletes the messages of a group, or all messages, that are in a state when their segment is read.</summary>
+    /// <summary>Deletes the messages that are in a state when their segment is read.</summary>
     /// <returns>The number of messages affected; null if the queue does not exist.</returns>
     internal async Task<long?> PurgeAsync(
         QueueTailCache tailCache,
         MessageState? state,
-        string? groupId,
         string? asOf,
         IdempotencyRecord? record,
         CancellationToken cancellationToken
@@ -83,38 +82,58 @@ internal sealed class BulkMessageEditor(
             return null;
         }
 
-        selection = selection with { Group = groupId is null ? null : MessageName.GroupOf(groupId) };
-        return await ChangeAsync(selection, Delete, AddAllAsync, record, cancellationToken);
+        return await DeleteAsync(selection, record, cancellationToken);
+    }
+
+    /// <summary>Deletes the messages of a group that are in a state when their segment is read.</summary>
+    /// <returns>Null if the queue does not exist.</returns>
+    internal async Task<GroupPurgeResult?> PurgeGroupAsync(
+        QueueTailCache tailCache,
+        string groupId,
+        MessageState? state,
+        string? asOf,
+        IdempotencyRecord? record,
+        CancellationToken cancellationToken
+    )
+    {
+        if (await SelectAsync(tailCache, state, asOf) is not { } selection)
+        {
+            return null;
+        }
+
+        selection.Group = MessageName.GroupOf(groupId);
+        long purged = await DeleteAsync(selection, record, cancellationToken);
+        return new GroupPurgeResult(purged, selection.Leased);
+    }
+
+    private Task<long> DeleteAsync(MessageSelection selection, IdempotencyRecord? record, CancellationToken cancellationToken)
+    {
+        return ChangeAsync(selection, Delete, AddAllAsync, record, cancellationToken);
 
         static DeliveryTransition Delete(ReadyMessage message) => new(message, null);
 
         // A purge of dead letters deletes nothing that could be delivered, and needs no second pass.
-        bool IsDeferred(ReadyMessage message) => message.BlocksGroup && state != MessageState.Dead;
+        bool IsDeferred(ReadyMessage message) => message.BlocksGroup && selection.State != MessageState.Dead;
 
         async Task AddAllAsync(SegmentName[] segments, BulkWriter writes)
         {
             // Every message can block a group, so keep only the segments in memory.
             List<SegmentName> withBlockers = [];
-            foreach (SegmentName segment in segments.Reverse().TakeWhile(_ => record?.Collided != true))
+            await foreach (ReadyMessage[] messages in FindAsync(selection, [.. segments.Reverse()], record, cancellationToken))
             {
-                ReadyMessage[] messages = await FindAsync(selection, segment, cancellationToken);
                 await writes.AddAsync(messages.Where(message => !IsDeferred(message)).Reverse().Select(Delete), cancellationToken);
-                if (messages.Any(IsDeferred))
-                {
-                    withBlockers.Add(segment);
-                }
+                withBlockers.AddRange(messages.Where(IsDeferred).Select(message => message.Name.Segment).Distinct());
             }
 
-            foreach (SegmentName segment in withBlockers.TakeWhile(_ => record?.Collided != true))
+            await foreach (ReadyMessage[] messages in FindAsync(selection, [.. withBlockers], record, cancellationToken))
             {
-                ReadyMessage[] messages = await FindAsync(selection, segment, cancellationToken);
                 await writes.AddAsync(messages.Where(IsDeferred).Select(Delete), cancellationToken);
             }
         }
     }
 
     /// <returns>Null if the queue does not exist.</returns>
-    private async Task<Selection?> SelectAsync(QueueTailCache tailCache, MessageState? state, string? asOf)
+    private async Task<MessageSelection?> SelectAsync(QueueTailCache tailCache, MessageState? state, string? asOf)
     {
         if (await tailCache.ReadAndCacheAsync(store.NewDeadline()) is not { Tree: var tree } tail)
         {
@@ -125,12 +144,12 @@ internal sealed class BulkMessageEditor(
         QueueMoment moment = asOf is null
             ? new QueueMoment(tree.Incarnation, long.MaxValue, tail.Record.Next)
             : QueueMoment.Parse(asOf, tree);
-        return new Selection(tree, state, moment);
+        return new MessageSelection(tree, state, moment);
     }
 
     /// <summary>Passes the segments that can have selected messages to <paramref name="addAll"/>, in delivery order.</summary>
     private async Task<long> ChangeAsync(
-        Selection selection,
+        MessageSelection selection,
         Func<ReadyMessage, DeliveryTransition> change,
         Func<SegmentName[], BulkWriter, Task> addAll,
         IdempotencyRecord? record,
@@ -138,9 +157,8 @@ internal sealed class BulkMessageEditor(
     )
     {
         QueueTree tree = selection.Tree;
-        QueueFolder folder = selection.State == MessageState.Dead ? QueueFolder.Dead : QueueFolder.Messages;
-        SegmentName[] segments = await store.ReadAsync(tree, (reader, token) => reader.ListAsync(folder, token), cancellationToken);
-        var writes = new BulkWriter(deliveries, tree, writer.SafeBytes, record, DecideAgainAsync);
+        SegmentName[] segments = await store.ReadAsync(tree, (reader, token) => reader.ListAsync(selection.Root, token), cancellationToken);
+        var writes = new BulkWriter(deliveries, tree, writer.SafeBytes, record, OutcomeOf, DecideAgainAsync);
         try
         {
             await addAll(Array.FindAll(segments, selection.Includes), writes);
@@ -157,59 +175,76 @@ internal sealed class BulkMessageEditor(
             );
         }
 
+        byte[] OutcomeOf(long count) =>
+            selection.Group is null ? QueueOutcomeSerializer.OfCounts(count) : QueueOutcomeSerializer.OfCounts(count, selection.Leased);
+
         async Task<DeliveryTransition[]> DecideAgainAsync(MessageName[] changed)
         {
             // A changed message without a delivery record has been deleted.
             var found = await store.ReadAsync(tree, (reader, token) => reader.WithDeliveriesAsync(changed, token), cancellationToken);
-            return [.. found.Where(message => message.Delivery is not null && selection.Includes(message)).Select(change)];
+            return [.. selection.Confirm([.. found.Where(message => message.Delivery is not null)]).Select(change)];
         }
     }
 
-    /// <summary>The selected messages of a segment, in delivery order.</summary>
-    private Task<ReadyMessage[]> FindAsync(Selection selection, SegmentName segment, CancellationToken cancellationToken) =>
-        store.ReadAsync<ReadyMessage[]>(
-            selection.Tree,
-            async (reader, token) =>
-            {
-                SegmentContent content = await reader.ReadAsync(segment, token);
-                long now = await ttls.ObserveAsync(selection.Tree, content.On(QueueFolder.Messages), token);
-
-                // Without a state, ignore the markers: a message that changes while the folders are listed can appear in none of them.
-                IEnumerable<MessageName> listed = selection.State is { } state ? content.In(state) : content.On(QueueFolder.Messages);
-                ILookup<bool, MessageName> names = listed
-                    .Where(name => !name.HasExpired(now) && selection.Includes(name))
-                    .ToLookup(content.On(QueueFolder.Deliveries).Contains);
-
-                // The write checks that a message without a delivery record still has none.
-                IEnumerable<ReadyMessage> messages = names[false]
-                    .Select(name => new ReadyMessage(name, null))
-                    .Concat(await reader.WithDeliveriesAsync([.. names[true]], token));
-                return [.. messages.Where(selection.Includes).OrderBy(message => message.Name.Number)];
-            },
-            cancellationToken
-        );
-
-    /// <summary>The messages that a request means.</summary>
-    /// <param name="Tree">The queue.</param>
-    /// <param name="State">Their state; null for every state except leased.</param>
-    /// <param name="Moment">The moment after which changed or new messages are left alone.</param>
-    private sealed record Selection(QueueTree Tree, MessageState? State, QueueMoment Moment)
+    /// <summary>Reads the selected messages of the segments in steps. The messages of each step are in delivery order.</summary>
+    /// <remarks>
+    /// A group's messages can be spread over hundreds of segments, so one segment for each round trip is too slow. But messages that are read
+    /// long before their write are likely to conflict. So a step lists twice as many segments as the step before it, until it finds a
+    /// segment's worth of messages.
+    /// </remarks>
+    private async IAsyncEnumerable<ReadyMessage[]> FindAsync(
+        MessageSelection selection,
+        SegmentName[] segments,
+        IdempotencyRecord? record,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
-        /// <summary>The only messages to change; null for any.</summary>
-        internal HashSet<MessageName>? Names { get; init; }
-
-        /// <summary>The digest of the only group to change; null for any.</summary>
-        internal string? Group { get; init; }
-
-        internal bool Includes(SegmentName segment) => Names?.Any(name => name.Segment == segment) != false;
-
-        internal bool Includes(MessageName name) =>
-            Moment.Includes(name) && Names?.Contains(name) != false && (Group is null || name.Group == Group);
-
-        internal bool Includes(ReadyMessage message)
+        int width = 1;
+        int next = 0;
+        while (next < segments.Length && record?.Collided != true)
         {
-            MessageState state = DeliveryRecord.StateOf(message.Delivery?.Record);
-            return state != MessageState.Leased && (State is null || state == State) && (message.Delivery?.Zxid ?? 0) <= Moment.Zxid;
+            SegmentName[] listed = [.. segments.Skip(next).Take(width)];
+            (ReadyMessage[] messages, int used) = await store.ReadAsync(
+                selection.Tree,
+                (reader, token) => ReadStepAsync(selection, reader, listed, token),
+                cancellationToken
+            );
+            yield return messages;
+            next += used;
+            bool isFull = used < listed.Length || messages.Length >= SegmentName.Size;
+            width = isFull ? Math.Max(1, used / 2) : Math.Min(2 * width, MaxSegmentsAtOnce);
         }
+    }
+
+    /// <summary>Lists segments, and reads the selected messages of as many of them as have a segment's worth together.</summary>
+    private async Task<(ReadyMessage[] Messages, int UsedSegments)> ReadStepAsync(
+        MessageSelection selection,
+        QueueReader reader,
+        SegmentName[] segments,
+        CancellationToken cancellationToken
+    )
+    {
+        SegmentContent[] contents = await reader.ReadAsync(segments, selection.Folders, (_, _) => SegmentName.Size, cancellationToken);
+        List<(MessageName Name, bool HasRecord)> candidates = [];
+        int used = 0;
+        while (used < contents.Length && candidates.Count < SegmentName.Size)
+        {
+            SegmentContent content = contents[used++];
+            selection.NoteLeased(content.On(QueueFolder.Leased));
+            candidates.AddRange(selection.Candidates(content).Select(name => (name, selection.HasRecord(content, name))));
+        }
+
+        long now = await ttls.ObserveAsync(selection.Tree, candidates.Select(candidate => candidate.Name), cancellationToken);
+        ILookup<bool, MessageName> names = candidates
+            .Where(candidate => !candidate.Name.HasExpired(now))
+            .ToLookup(candidate => candidate.HasRecord, candidate => candidate.Name);
+
+        // The write checks that a message without a delivery record still has none.
+        ReadyMessage[] messages =
+        [
+            .. names[false].Select(name => new ReadyMessage(name, null)),
+            .. await reader.WithDeliveriesAsync([.. names[true]], cancellationToken),
+        ];
+        return ([.. selection.Confirm(messages).OrderBy(message => message.Name, MessageName.DeliveryOrder)], used);
     }
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using LockService.Recipes.Queues.Deliveries;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Queues.Transitions;
@@ -17,12 +16,14 @@ namespace LockService.Recipes.Queues.Administration;
 /// <param name="tree">The queue.</param>
 /// <param name="maxBytes">The limit on the size of a write.</param>
 /// <param name="record">The idempotency record; null for none.</param>
+/// <param name="outcomeOf">Returns the content of the record, given the number of committed transitions.</param>
 /// <param name="decideAgain">Returns the transitions that still apply to messages that have changed since they were read.</param>
 internal sealed class BulkWriter(
     DeliveryLifecycle deliveries,
     QueueTree tree,
     int maxBytes,
     IdempotencyRecord? record,
+    Func<long, byte[]> outcomeOf,
     Func<MessageName[], Task<DeliveryTransition[]>> decideAgain
 )
 {
@@ -34,6 +35,9 @@ internal sealed class BulkWriter(
 
     /// <summary>The size of an operation without its data and without the root's path, rounded up.</summary>
     private const int OperationBytes = 192;
+
+    /// <summary>How often a message that keeps changing is read again. A retry's delay can elapse, and a consumer can then lease it.</summary>
+    private const int MaxRounds = 4;
 
     private DeliveryTransition[] _heldBack = [];
 
@@ -63,7 +67,11 @@ internal sealed class BulkWriter(
 
         // A message has changed, but may still be meant: a purge must not leave one behind only because its delay has just elapsed.
         MessageName[] changed = await CommitSeparatelyAsync(_heldBack, cancellationToken);
-        await CommitSeparatelyAsync(await decideAgain(changed), cancellationToken);
+        for (int round = 0; round < MaxRounds && changed.Length > 0; round++)
+        {
+            changed = await CommitSeparatelyAsync(await decideAgain(changed), cancellationToken);
+        }
+
         await TryCommitAsync([], isLast, cancellationToken);
     }
 
@@ -113,7 +121,7 @@ internal sealed class BulkWriter(
         }
 
         record?.IsProvisional = !isLast;
-        byte[] outcome = QueueOutcomeSerializer.Of([(Count + chunk.Length).ToString(CultureInfo.InvariantCulture)]);
+        byte[] outcome = outcomeOf(Count + chunk.Length);
         return await deliveries.TryCommitAsync(tree, chunk, cancellationToken, write => record?.AddTo(write, outcome));
     }
 

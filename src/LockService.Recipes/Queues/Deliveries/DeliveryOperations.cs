@@ -27,21 +27,22 @@ internal sealed class DeliveryOperations(
     TimeProvider clock
 )
 {
-    private readonly HolderRequestQueue<HashSet<DeliveryId>> _queue = new(options, clock);
+    private readonly HolderRequestQueue<Outcome> _queue = new(options, clock);
 
     /// <summary>
     /// Ends leases: replaces the delivery record of each leased message with the result of <paramref name="next"/>, or deletes the message
     /// if that result is null.
     /// </summary>
     /// <returns>The leases that had already ended, in the order given.</returns>
-    internal Task<IReadOnlyList<string>> EndAsync(
+    internal async Task<IReadOnlyList<string>> EndAsync(
         QueueTailCache tailCache,
         IReadOnlyList<string> leaseIds,
         Func<DeliveryRecord, QueueSettings, DeliveryRecord?> next,
         Deadline deadline,
         CancellationToken cancellationToken
-    ) =>
-        EnqueueAsync(
+    )
+    {
+        Outcome outcome = await EnqueueAsync(
             tailCache,
             leaseIds,
             sharedTerms: null,
@@ -49,6 +50,8 @@ internal sealed class DeliveryOperations(
             deadline,
             cancellationToken
         );
+        return outcome.Lost(leaseIds);
+    }
 
     /// <summary>Creates the participant through which a transaction on several resources can acknowledge any of these leases.</summary>
     internal AckParticipant NewParticipant(QueueTailCache tailCache, IReadOnlyList<string> leaseIds) =>
@@ -69,8 +72,8 @@ internal sealed class DeliveryOperations(
     /// Restarts leases. A lease's duration never decreases. Otherwise a delayed extension could commit after a longer one, and the message
     /// would be redelivered while its consumer counts on the longer time.
     /// </summary>
-    /// <returns>The leases that have ended or cannot be extended (<see cref="SelectExtendableAsync"/>), in the order given.</returns>
-    internal Task<IReadOnlyList<string>> ExtendAsync(
+    /// <returns>The leases that have ended or cannot be extended (<see cref="SelectExtendableAsync"/>).</returns>
+    internal async Task<ExtendResult> ExtendAsync(
         QueueTailCache tailCache,
         IReadOnlyList<string> leaseIds,
         TimeSpan atLeast,
@@ -78,9 +81,11 @@ internal sealed class DeliveryOperations(
         CancellationToken cancellationToken = default
     )
     {
-        return EnqueueAsync(tailCache, leaseIds, atLeast, WriteAsync, deadline, cancellationToken);
+        Outcome outcome = await EnqueueAsync(tailCache, leaseIds, atLeast, WriteAsync, deadline, cancellationToken);
+        IReadOnlyList<string> lost = outcome.Lost(leaseIds);
+        return new ExtendResult(lost, [.. lost.Where(leaseId => DeliveryId.Parse(leaseId) is { } id && outcome.OutOfTime.Contains(id))]);
 
-        Task<HashSet<DeliveryId>> WriteAsync(DeliveryId[] wanted, Deadline until) =>
+        Task<Outcome> WriteAsync(DeliveryId[] wanted, Deadline until) =>
             ChangeAsync(
                 tailCache,
                 wanted,
@@ -106,7 +111,7 @@ internal sealed class DeliveryOperations(
         Deadline deadline
     )
     {
-        IReadOnlyList<string> lost = await ExtendAsync(tailCache, leaseIds, lease, deadline);
+        (IReadOnlyList<string> lost, _) = await ExtendAsync(tailCache, leaseIds, lease, deadline);
         DeliveryId[] held = [.. leaseIds.Except(lost).Select(DeliveryId.Parse).OfType<DeliveryId>()];
         if (held.Length == 0 || tailCache.Tail is not { } tail)
         {
@@ -132,12 +137,11 @@ internal sealed class DeliveryOperations(
     }
 
     /// <summary>Queues a change behind the earlier ones of its leases. Waiting changes with equal terms share one write.</summary>
-    /// <returns>The leases that had already ended, in the order given.</returns>
-    private async Task<IReadOnlyList<string>> EnqueueAsync(
+    private Task<Outcome> EnqueueAsync(
         QueueTailCache tailCache,
         IReadOnlyList<string> leaseIds,
         TimeSpan? sharedTerms,
-        Func<DeliveryId[], Deadline, Task<HashSet<DeliveryId>>> change,
+        Func<DeliveryId[], Deadline, Task<Outcome>> change,
         Deadline deadline,
         CancellationToken cancellationToken
     )
@@ -146,12 +150,10 @@ internal sealed class DeliveryOperations(
         DeliveryId[] wanted = Parse(leaseIds);
         string pointer = tailCache.Pointer;
         string[] keys = [.. wanted.Select(id => $"{pointer}/{id.ToLeaseId()}")];
-        HashSet<DeliveryId> changed = await _queue.RunAsync(keys, sharedTerms, until => change(wanted, until), deadline, cancellationToken);
-        return [.. leaseIds.Where(leaseId => DeliveryId.Parse(leaseId) is not { } id || !changed.Contains(id))];
+        return _queue.RunAsync(keys, sharedTerms, until => change(wanted, until), deadline, cancellationToken);
     }
 
-    /// <returns>The leases that were still held.</returns>
-    private Task<HashSet<DeliveryId>> ChangeAsync(
+    private Task<Outcome> ChangeAsync(
         QueueTailCache tailCache,
         DeliveryId[] wanted,
         Func<DeliveryRecord, QueueSettings, DeliveryRecord?> next,
@@ -167,18 +169,19 @@ internal sealed class DeliveryOperations(
             cancellationToken
         );
 
-        async Task<QueuePlan<HashSet<DeliveryId>>> PlanAsync(bool useCache)
+        async Task<QueuePlan<Outcome>> PlanAsync(bool useCache)
         {
             if (await FindAsync(tailCache, wanted, useCache, deadline) is not { } tail)
             {
-                return new([]);
+                return new(new Outcome([], []));
             }
 
             IReadOnlyDictionary<DeliveryId, VersionedDelivery> held = await FindHeldAsync(tail.Tree, wanted, useCache, deadline);
+            DeliveryId[] outOfTime = [];
             if (isExtension)
             {
                 int heldCount = held.Count;
-                held = await SelectExtendableAsync(held, tail.Record.Settings, cancellationToken);
+                (held, outOfTime) = await SelectExtendableAsync(held, tail.Record.Settings, cancellationToken);
                 if (useCache && held.Count < heldCount)
                 {
                     // The limit may have been raised, and a rejection has no write whose check would reveal that.
@@ -188,7 +191,7 @@ internal sealed class DeliveryOperations(
 
             if (held.Count == 0)
             {
-                return new([]);
+                return new(new Outcome([], outOfTime));
             }
 
             long now = sharedClock.Now;
@@ -199,7 +202,7 @@ internal sealed class DeliveryOperations(
                 ),
             ];
             int? pauseVersion = isExtension ? tail.Record.PauseVersion : null;
-            return deliveries.Plan(held.Keys.ToHashSet(), tail.Tree, transitions, pauseVersion: pauseVersion);
+            return deliveries.Plan(new Outcome([.. held.Keys], outOfTime), tail.Tree, transitions, pauseVersion: pauseVersion);
         }
     }
 
@@ -211,7 +214,7 @@ internal sealed class DeliveryOperations(
     /// A delivery has no start if it began before the limit was set, or at an instance that does not know the limit. It then counts from
     /// this extension.
     /// </remarks>
-    private async Task<IReadOnlyDictionary<DeliveryId, VersionedDelivery>> SelectExtendableAsync(
+    private async Task<(IReadOnlyDictionary<DeliveryId, VersionedDelivery> Extendable, DeliveryId[] OutOfTime)> SelectExtendableAsync(
         IReadOnlyDictionary<DeliveryId, VersionedDelivery> held,
         QueueSettings settings,
         CancellationToken cancellationToken
@@ -224,7 +227,8 @@ internal sealed class DeliveryOperations(
         }
 
         long now = sharedClock.Now;
-        return held.Where(lease => !lease.Key.Message.HasExpired(now) && !lease.Value.Record.IsOverdue(settings, now)).ToDictionary();
+        DeliveryId[] outOfTime = [.. held.Keys.Where(id => held[id].Record.IsOverdue(settings, now))];
+        return (held.Where(lease => !lease.Key.Message.HasExpired(now) && !outOfTime.Contains(lease.Key)).ToDictionary(), outOfTime);
     }
 
     private static DeliveryId[] Parse(IEnumerable<string> leaseIds) =>
@@ -294,5 +298,15 @@ internal sealed class DeliveryOperations(
         }
 
         return await tailCache.ReadAndCacheAsync(deadline);
+    }
+
+    /// <summary>The result of one write, which several requests can share.</summary>
+    /// <param name="Changed">The leases that the write has ended or extended.</param>
+    /// <param name="OutOfTime">The leases that were not extended because they have reached <see cref="QueueSettings.MaxHold"/>.</param>
+    private sealed record Outcome(HashSet<DeliveryId> Changed, DeliveryId[] OutOfTime)
+    {
+        /// <summary>Selects the leases that were not changed, in the order given.</summary>
+        internal IReadOnlyList<string> Lost(IReadOnlyList<string> leaseIds) =>
+            [.. leaseIds.Where(leaseId => DeliveryId.Parse(leaseId) is not { } id || !Changed.Contains(id))];
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using LockService.Recipes.Queues.Expiry;
 using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
@@ -17,10 +18,13 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, DeliveryE
     /// <summary>The number of listed names after which a page of one group ends, however few of them belong to the group.</summary>
     private const int MaxScannedNames = 16 * SegmentName.Size;
 
+    /// <summary>The number of segments whose sizes a page reads first. If they are full, the page needs no more.</summary>
+    private const int FirstMeasuredSegments = 32;
+
     /// <inheritdoc cref="MessageAdminRecipe.ListAsync"/>
     internal Task<Page<ListedMessage>?> ReadAsync(
         string name,
-        MessageState state,
+        MessageState? state,
         string? groupId,
         string after,
         int limit,
@@ -65,7 +69,7 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, DeliveryE
                 }
 
                 QueueReader reader = store.ReaderOf(client, tree);
-                List<ListedMessage> found = await ReadAsync(reader, tree, [message], state: null, token);
+                List<ListedMessage> found = await ReadAsync(reader, tree, [message], state: null, skipsUnreadable: false, token);
                 return (await WithBlockerAsync(reader, tree, found, token)).SingleOrDefault();
             },
             cancellationToken
@@ -96,7 +100,7 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, DeliveryE
         CancellationToken cancellationToken
     )
     {
-        if (messages is not [{ State: MessageState.Ready or MessageState.Delayed, GroupId: not null } first, ..])
+        if (messages.Find(IsWaiting) is not { GroupId: not null } first)
         {
             return messages;
         }
@@ -109,30 +113,35 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, DeliveryE
 
         NodeData?[] marker = await reader.GetDataAsync([tree.Node(QueueFolder.Dead, blocker)], latest: false, cancellationToken);
         string? deadLetter = marker[0] is null ? null : DeliveryId.MessageId(tree.Incarnation, blocker);
-        return messages.ConvertAll(message => message with { BlockedBy = deadLetter });
+        return messages.ConvertAll(message => IsWaiting(message) ? message with { BlockedBy = deadLetter } : message);
+
+        static bool IsWaiting(ListedMessage message) => message.State is MessageState.Ready or MessageState.Delayed;
     }
 
     private async Task<(List<ListedMessage> Found, string? Next)> ReadPageAsync(
         QueueReader reader,
         QueueTree tree,
-        MessageState state,
+        MessageState? state,
         string? group,
         MessageName? last,
         int limit,
         CancellationToken cancellationToken
     )
     {
-        QueueFolder[] folders = SegmentContent.FoldersOf(state);
+        QueueFolder[] folders = state is null ? [QueueFolder.Messages] : SegmentContent.FoldersOf(state.Value);
         SegmentName[] all = await reader.ListAsync(QueueFolder.Messages, cancellationToken);
-        SegmentName[] later = [.. all.Where(segment => last?.Precedes(EndOf(segment)) != false)];
-        SegmentSizes sizes = await reader.ReadSizesAsync(later, cancellationToken, folders);
-        var segments = new Queue<SegmentName>(later.Where(segment => sizes.Of(state, segment) > 0));
+
+        // Three stages, each filled from the one before it when it runs empty: segments, segments with their sizes, and names.
+        var unmeasured = new Queue<SegmentName>(all.Where(segment => last?.Precedes(EndOf(segment)) != false));
+        var segments = new Queue<SegmentName>();
         var names = new Queue<MessageName>();
+        var sizes = new SegmentSizes(ReadOnlyDictionary<(QueueFolder, SegmentName), int>.Empty);
         var found = new List<ListedMessage>();
         List<SegmentName> listed = [];
+        int measured = 0;
         long scanned = 0;
         long bytes = 0;
-        while (names.Count > 0 || segments.Count > 0)
+        while (names.Count > 0 || segments.Count > 0 || unmeasured.Count > 0)
         {
             // Read one more than the limit to find out whether there is a next page.
             int missing = limit + 1 - found.Count;
@@ -143,18 +152,28 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, DeliveryE
                     return (found, DeliveryId.MessageId(tree.Incarnation, EndOf(listed[^1])));
                 }
 
+                if (segments.Count == 0)
+                {
+                    // Reading the sizes of all later segments would make the pages of a long queue quadratic together.
+                    SegmentName[] next = [.. Take(unmeasured, Math.Max(FirstMeasuredSegments, 4 * measured), _ => 0, long.MaxValue)];
+                    measured += next.Length;
+                    sizes = await reader.ReadSizesAsync(next, cancellationToken, folders);
+                    segments = new(next.Where(segment => CountMessages(segment) > 0));
+                    continue;
+                }
+
                 // The sizes do not show where a group's messages are, so each step lists as much as all steps before it.
                 listed = group is null
-                    ? Take(segments, missing, segment => sizes.Of(state, segment), missing)
+                    ? Take(segments, missing, CountMessages, missing)
                     : Take(segments, segments.Count, CountNames, Math.Min(Math.Max(scanned, SegmentName.Size), MaxScannedNames - scanned));
                 scanned += listed.Sum(CountNames);
                 SegmentContent[] contents = await reader.ReadAsync(listed, folders, sizes.Of, cancellationToken);
-                long now = await ttls.ObserveAsync(tree, contents.SelectMany(content => content.In(state)), cancellationToken);
-                names = new(contents.SelectMany(content => content.Live(state, now)).Where(IsWanted));
+                long now = await ttls.ObserveAsync(tree, contents.SelectMany(content => NamesIn(content, now: 0)), cancellationToken);
+                names = new(contents.SelectMany(content => NamesIn(content, now)).Where(IsWanted));
             }
 
             MessageName[] chunk = [.. Take(names, missing, message => message.Kilobytes * 1024L, MaxResponseBytes + 1 - bytes)];
-            foreach (ListedMessage message in await ReadAsync(reader, tree, chunk, state, cancellationToken))
+            foreach (ListedMessage message in await ReadAsync(reader, tree, chunk, state, skipsUnreadable: true, cancellationToken))
             {
                 bytes += message.Body.Length + message.Deliveries.Sum(delivery => delivery.Reason?.Length ?? 0);
                 if (found.Count == limit || (bytes > MaxResponseBytes && found.Count > 0))
@@ -168,6 +187,12 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, DeliveryE
 
         return (found, null);
 
+        // An expired message is shown while it is leased. Without a state, only its record tells.
+        IEnumerable<MessageName> NamesIn(SegmentContent content, long now) =>
+            state is { } only ? content.Live(only, now) : content.On(QueueFolder.Messages).OrderBy(name => name.Number);
+
+        long CountMessages(SegmentName segment) => state is { } only ? sizes.Of(only, segment) : sizes.Of(QueueFolder.Messages, segment);
+
         long CountNames(SegmentName segment) => folders.Sum(folder => sizes.Of(folder, segment));
 
         bool IsWanted(MessageName message) => last?.Precedes(message) != false && (group is null || message.Group == group);
@@ -179,6 +204,7 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, DeliveryE
         QueueTree tree,
         MessageName[] names,
         MessageState? state,
+        bool skipsUnreadable,
         CancellationToken cancellationToken
     )
     {
@@ -192,7 +218,7 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, DeliveryE
         for (int i = 0; i < names.Length; i++)
         {
             // An unreadable record fails a request for its message, but not a list.
-            bool isSkipped = state is not null && seen[i] is { } record && DeliveryRecord.Parse(record.Data) is null;
+            bool isSkipped = skipsUnreadable && seen[i] is { } record && DeliveryRecord.Parse(record.Data) is null;
             if (found[i] is { } message && !isSkipped)
             {
                 VersionedDelivery? delivery = VersionedDelivery.From(names[i], seen[i]);

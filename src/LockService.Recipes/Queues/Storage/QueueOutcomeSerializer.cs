@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
@@ -5,7 +6,7 @@ namespace LockService.Recipes.Queues.Storage;
 
 /// <summary>
 /// Serializes the outcome of a queue request for its idempotency record. Except for an enqueue, it is a list of strings: message ids,
-/// lease ids, a queue's settings, or the number of messages that a purge or redrive has changed.
+/// lease ids, a queue's settings, or the numbers of messages that a purge or redrive reports.
 /// </summary>
 internal static class QueueOutcomeSerializer
 {
@@ -14,6 +15,12 @@ internal static class QueueOutcomeSerializer
 
     internal static IReadOnlyList<string> Parse(ReadOnlyMemory<byte> outcome) =>
         JsonSerializer.Deserialize(outcome.Span, QueueOutcomeJson.Default.StringArray)!;
+
+    internal static byte[] OfCounts(params IEnumerable<long> counts) =>
+        Of(counts.Select(count => count.ToString(CultureInfo.InvariantCulture)));
+
+    internal static long[] ParseCounts(ReadOnlyMemory<byte> outcome) =>
+        [.. Parse(outcome).Select(count => long.Parse(count, CultureInfo.InvariantCulture))];
 
     internal static byte[] OfSettings(QueueSettings settings) =>
         Of([JsonSerializer.Serialize(settings, TailRecordJson.Default.QueueSettings)]);

@@ -90,7 +90,7 @@ public sealed class PurgeOrderTests
                 await SkipToNextSegmentAsync(cluster);
             }
 
-            Assert.Equal(purged, await queues.Messages.PurgeAsync("q", state, null, default, groupId: "g"));
+            Assert.Equal(new GroupPurgeResult(purged, Leased: 0), await queues.Messages.PurgeGroupAsync("q", "g", state, null, default));
 
             QueueState left = (await queues.GetAsync("q", default))!;
             Assert.Equal(308 - purged, left.Ready + left.Delayed + left.DeadLettered);
@@ -119,14 +119,14 @@ public sealed class PurgeOrderTests
             await DeliverAsync();
             network.Latency = TimeSpan.FromMilliseconds(20);
 
-            Task<long?> purge = queues.Messages.PurgeAsync("q", null, null, default, groupId: "g");
+            Task<GroupPurgeResult?> purge = queues.Messages.PurgeGroupAsync("q", "g", null, null, default);
             List<double> roundTrips = [];
             while (!purge.IsCompleted)
             {
                 roundTrips.Add(await DeliverAsync() / (2 * network.Latency));
             }
 
-            Assert.Equal(count, await purge);
+            Assert.Equal(new GroupPurgeResult(count, Leased: 0), await purge);
             Assert.InRange(roundTrips.Max(), 1, 20);
 
             async Task<TimeSpan> DeliverAsync()

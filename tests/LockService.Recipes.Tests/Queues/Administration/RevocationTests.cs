@@ -32,7 +32,7 @@ public sealed class RevocationTests
             // Nothing that follows restarts the lease, not even a second revocation.
             await cluster.PassAsync(s_lease / 3);
             Assert.Empty(await DequeueWithKeyAsync());
-            Assert.Equal(lease, await consumer.ExtendAsync("q", lease, null, default));
+            Assert.Equal(lease, (await consumer.ExtendAsync("q", lease, null, default)).Lost);
             Assert.Equal(lease, await consumer.NackAsync("q", lease, null, default));
             Assert.Equal(lease, await consumer.AckAsync("q", lease, default));
             Assert.True(await consumer.Messages.RevokeAsync("q", ids[0], version, isForced: false, null, default));
@@ -64,7 +64,7 @@ public sealed class RevocationTests
                 Task<bool> revocation = slow.Queues.Messages.RevokeAsync("q", id, version, isForced: false, null, default);
                 await cluster.PassAsync(pause);
                 TimeSpan sentAt = cluster.Now;
-                bool isExtended = await fast.Queues.ExtendAsync("q", lease, 2 * s_lease, default) is [];
+                bool isExtended = (await fast.Queues.ExtendAsync("q", lease, 2 * s_lease, default)).Lost is [];
 
                 Assert.True(await revocation);
                 Assert.Single(await fast.Queues.DequeueAsync("q", 1, 3 * s_lease, s_lease, default));

@@ -104,7 +104,7 @@ public sealed class DeliveryLifecycleTests
                 string[] lease = await LeaseAsync(slow.Queues, lease: s_second);
                 await cluster.PassAsync(s_second + pause);
 
-                IReadOnlyList<string> lost = await fast.Queues.ExtendAsync("q", lease, s_hour, default);
+                (IReadOnlyList<string> lost, _) = await fast.Queues.ExtendAsync("q", lease, s_hour, default);
                 await cluster.PassAsync(s_second);
 
                 Assert.Equal(lost, await fast.Queues.AckAsync("q", lease, default));

@@ -47,13 +47,14 @@ public sealed class DeliveryOperationsTests
             await queues.EnqueueAsync("q", TestMessages.Bodies(1), default);
             string lease = Assert.Single(await queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default)).LeaseId;
 
-            IReadOnlyList<string>[] lost = await Task.WhenAll(
+            ExtendResult[] results = await Task.WhenAll(
                 queues.ExtendAsync("q", [lease], null, default),
                 queues.ExtendAsync("q", [lease, "x", "y"], null, default),
                 queues.ExtendAsync("q", ["z", lease], null, default),
                 queues.ExtendAsync("other", [lease], null, default)
             );
 
+            IReadOnlyList<string>[] lost = [.. results.Select(result => result.Lost)];
             Assert.Equal(
                 [
                     [],
@@ -97,7 +98,8 @@ public sealed class DeliveryOperationsTests
             Assert.Single(await a.DequeueAsync("q", 1, 2 * s_second, s_hour, default));
             Assert.Equal(leases, await ExtendAsync(b));
 
-            Task<IReadOnlyList<string>> ExtendAsync(QueueRecipe queues) => queues.ExtendAsync("q", leases, 3 * s_second, default);
+            async Task<IReadOnlyList<string>> ExtendAsync(QueueRecipe queues) =>
+                (await queues.ExtendAsync("q", leases, 3 * s_second, default)).Lost;
         });
 
     [Fact]

@@ -80,7 +80,7 @@ public sealed class MaxHoldTests
 
             await ConfigureAsync(admin, s_limited with { MaxHold = TimeSpan.FromSeconds(seconds) });
 
-            Assert.Empty(await consumer.ExtendAsync("q", lease, null, default));
+            Assert.Empty((await consumer.ExtendAsync("q", lease, null, default)).Lost);
         });
 
     [Fact]
@@ -129,7 +129,9 @@ public sealed class MaxHoldTests
             await cluster.PassAsync(s_limit + s_second);
             string[] young = await LeaseAsync(queues);
 
-            Assert.Equal(old, await queues.ExtendAsync("q", [.. old, .. young], null, default));
+            ExtendResult extended = await queues.ExtendAsync("q", [.. old, .. young, "unknown"], null, default);
+            Assert.Equal([.. old, "unknown"], extended.Lost);
+            Assert.Equal(old, extended.OutOfTime);
             Assert.Empty(await DequeueAsync());
             Assert.Empty(await queues.AckAsync("q", [old[0]], default));
             Assert.Empty(await queues.NackAsync("q", [old[1], .. young], null, default, "Cancelled."));
@@ -179,7 +181,7 @@ public sealed class MaxHoldTests
         for (int i = 0; i < 60; i++)
         {
             await cluster.PassAsync(s_second);
-            if (await instances[i % instances.Length].ExtendAsync("q", lease, null, default) is [_])
+            if ((await instances[i % instances.Length].ExtendAsync("q", lease, null, default)).Lost is [_])
             {
                 break;
             }

@@ -128,7 +128,9 @@ public sealed class MessageTtlTests
             string[] lease = [Assert.Single(await queues.DequeueAsync("q", 9, TimeSpan.Zero, 2 * s_ttl, default)).LeaseId];
             await cluster.PassAsync(s_afterTtl);
 
-            Assert.Equal(lease, await queues.ExtendAsync("q", lease, s_long, default));
+            ExtendResult extended = await queues.ExtendAsync("q", lease, s_long, default);
+            Assert.Equal(lease, extended.Lost);
+            Assert.Empty(extended.OutOfTime);
             Assert.Equal(1, (await queues.GetAsync("q", default))!.Leased);
             Assert.Empty(await queues.DequeueAsync("q", 9, TimeSpan.Zero, s_long, default));
             switch (end)
@@ -177,11 +179,11 @@ public sealed class MessageTtlTests
             await cluster.PassAsync(s_afterTtl);
             await using CoordinationInstance fresh = cluster.StartWithoutSweeps();
 
-            Task<IReadOnlyList<string>> extend = fresh.Queues.ExtendAsync("q", lease, s_long, default);
+            Task<ExtendResult> extend = fresh.Queues.ExtendAsync("q", lease, s_long, default);
             await cluster.PassAsync(TimeSpan.FromMilliseconds(200));
             fresh.Get<SharedClock>().Start(() => false);
 
-            Assert.Equal(lease, await extend);
+            Assert.Equal(lease, (await extend).Lost);
         });
 
     [Fact]

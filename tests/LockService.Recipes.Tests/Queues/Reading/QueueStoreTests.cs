@@ -20,7 +20,7 @@ public sealed class QueueStoreTests
         {
             CoordinationInstance instance = cluster.Start();
             await PutAsync(instance.Queues, Message(1));
-            Assert.Empty(await instance.Queues.ExtendAsync("q", await LeaseAsync(instance.Queues), null, default));
+            Assert.Empty((await instance.Queues.ExtendAsync("q", await LeaseAsync(instance.Queues), null, default)).Lost);
             string path = Assert.Single(await new QueueNodes(cluster.Observer, "q").PathsAsync(QueueFolder.Deliveries));
             QueueStore store = instance.Get<QueueStore>();
 

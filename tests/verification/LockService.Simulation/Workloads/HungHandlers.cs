@@ -119,7 +119,9 @@ internal sealed class HungHandlers(Cluster cluster, string queue, QueueChecker c
     private Task<Response<bool>> ExtendAsync(LeasedMessage message) =>
         _commands.AskAsync(isKeyed: false, async (service, _, aborted) =>
             new Response<bool>(
-                await service.Queues.ExtendAsync(queue, [message.LeaseId], null, aborted) is [] ? Response<bool>.Ok : Response<bool>.Ended
+                (await service.Queues.ExtendAsync(queue, [message.LeaseId], null, aborted)).Lost is []
+                    ? Response<bool>.Ok
+                    : Response<bool>.Ended
             )
         );
 }

@@ -206,8 +206,8 @@ internal sealed class QueueWorkload : IWorkload
                 break;
             case 2 or 3:
                 long sentAt = _checker.Now;
-                Response<bool> extended = await ChangeAsync(message, retries: false, (service, leases, aborted) =>
-                    service.Queues.ExtendAsync(Name, leases, 2 * _lease, aborted)
+                Response<bool> extended = await ChangeAsync(message, retries: false, async (service, leases, aborted) =>
+                    (await service.Queues.ExtendAsync(Name, leases, 2 * _lease, aborted)).Lost
                 );
                 if (extended.Outcome == CallOutcome.Done)
                 {
@@ -217,8 +217,8 @@ internal sealed class QueueWorkload : IWorkload
                 if (_random.Next(2) == 0)
                 {
                     // A shorter extension must not take back the time that the checker has recorded.
-                    await ChangeAsync(message, retries: false, (service, leases, aborted) =>
-                        service.Queues.ExtendAsync(Name, leases, _lease, aborted)
+                    await ChangeAsync(message, retries: false, async (service, leases, aborted) =>
+                        (await service.Queues.ExtendAsync(Name, leases, _lease, aborted)).Lost
                     );
                     await PauseAsync((int)_lease.TotalMilliseconds, 2 * (int)_lease.TotalMilliseconds);
                 }
