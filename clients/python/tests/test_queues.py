@@ -279,3 +279,13 @@ def test_one_group_is_listed_and_purged(client: Client) -> None:
         queue.purge("all", group_id=None)  # type: ignore[arg-type]
     assert queue.purge("all", group_id="a&b") == 1
     assert queue.get().ready == 2
+
+
+def test_purge_of_a_group_reports_its_leased_message(client: Client, caplog: pytest.LogCaptureFixture) -> None:
+    queue = client.queue("running-group")
+    queue.enqueue_all([NewMessage(number, group_id="g") for number in range(3)])
+    (running,) = queue.dequeue(lease=3600)
+    purged = queue.purge("all", group_id="g")
+    assert (purged, purged.leased) == (2, 1)
+    assert "skipped 1 leased" in caplog.text
+    assert [message.message_id for message in queue.messages("all", group_id="g")] == [running.message_id]

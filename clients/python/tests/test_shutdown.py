@@ -119,6 +119,34 @@ def test_release_does_not_block_an_event_loop_that_outlives_the_main_thread(serv
     assert run_program(service.url, program) == (0, "False\n")
 
 
+@pytest.mark.parametrize("on_daemon_thread", [False, True])
+def test_cleanup_on_an_event_loop_inside_atexit_is_completed(
+    client: Client, service: LocalService, on_daemon_thread: bool
+) -> None:
+    program = f"""
+        import asyncio, atexit, threading, time, lockservice
+        from lockservice._http.transport import Transport
+
+        async def cancel_release():
+            send = Transport.send
+            # Without the delay, a thread that nobody waits for could still finish before the process does.
+            Transport.send = lambda *args, **options: (time.sleep(1), send(*args, **options))[1]
+            release = asyncio.create_task(lease.release())
+            await asyncio.sleep(0)
+            release.cancel()
+
+        lease = asyncio.run(lockservice.AsyncClient().lock("at-exit-{on_daemon_thread}", ttl=3600).acquire())
+        if {on_daemon_thread}:
+            loop = asyncio.new_event_loop()
+            threading.Thread(target=loop.run_forever, daemon=True).start()
+            atexit.register(lambda: asyncio.run_coroutine_threadsafe(cancel_release(), loop).result())
+        else:
+            atexit.register(lambda: asyncio.run(cancel_release()))
+    """
+    assert run_program(service.url, program) == (0, "")
+    assert not client.lock(f"at-exit-{on_daemon_thread}").get().held
+
+
 @async_test
 async def test_undoing_a_call_that_outlives_its_client_does_not_block_the_event_loop(
     client: Client, proxy: FaultyProxy, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture

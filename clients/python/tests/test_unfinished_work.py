@@ -11,6 +11,7 @@ import tempfile
 import threading
 from collections.abc import AsyncIterator, Iterator
 from concurrent.futures import Future
+from multiprocessing.pool import ThreadPool
 from pathlib import Path
 from unittest import mock
 
@@ -56,6 +57,8 @@ UNFINISHED = [
     map(print, "a"),
     filter(print, "a"),
     zip(map(print, "a"), strict=True),
+    enumerate(map(print, "a")),
+    enumerate(letter for letter in "a"),
     itertools.starmap(print, ["a"]),
     itertools.chain("a"),
     itertools.tee("a")[0],
@@ -71,12 +74,18 @@ def test_unfinished_result_is_rejected_and_the_lock_is_released(client: Client, 
     assert not client.lock("unfinished").get().held
 
 
+@pytest.mark.parametrize("method", ["imap", "imap_unordered"])
+def test_iterator_of_a_pool_is_rejected(client: Client, method: str) -> None:
+    with ThreadPool(1) as pool, pytest.raises(TypeError, match="instead of finishing its work"):
+        client.lock("pooled")(identity)(getattr(pool, method)(str, "a"))
+
+
 def test_open_resources_and_finished_results_are_returned(client: Client) -> None:
     done = Future[int]()
     done.set_result(1)
     with contextlib.closing(sqlite3.connect(":memory:")) as database:
         results = [database, database.execute("select 1"), io.BytesIO(), Path(), memoryview(b""), reversed([1]), [done]]
-        for result in results:
+        for result in [*results, enumerate([1])]:
             assert client.lock("finished")(identity)(result) is result
 
 

@@ -44,6 +44,21 @@ export function checkOptions<T extends object>(options: T, allowed?: readonly st
   return options;
 }
 
+/**
+ * Rejects the named options if they are present but have no value. They limit what a call overwrites or deletes, so the result of a failed
+ * lookup must not count as omitting them.
+ */
+export function checkConditions<T extends object>(options: T, ...names: (keyof T & string)[]): T {
+  for (const name of names) {
+    const value: unknown = checkOptions(options)[name];
+    if (name in options && (value ?? "") === "") {
+      throw new TypeError(`${name} must not be ${value === "" ? "empty" : value}. Omit the option if the call should apply without it.`);
+    }
+  }
+
+  return options;
+}
+
 /** Requires a function whose body runs when it is called. A generator function would return without running. */
 export function checkCallback(name: string, callback: unknown): void {
   if (typeof callback !== "function") {

@@ -1,4 +1,4 @@
-import { checkOptions, checkString, rejectCallback } from "./arguments.js";
+import { checkConditions, checkOptions, checkString, rejectCallback } from "./arguments.js";
 import { linkSignals } from "./clock.js";
 import type { Schemas } from "./errors.js";
 import { type ServiceEvent, watchEvents } from "./events.js";
@@ -52,6 +52,7 @@ export class Groups {
   /** Revokes a member's lease, so stop the member first. The `fencingToken` of one of the group's `delays` ends only that delay. */
   async remove(name: string, member: string, options: RevokeOptions = {}): Promise<void> {
     const { fencingToken, reason, signal } = checkOptions(options, ["fencingToken", "reason", "signal"]);
+    checkConditions(options, "fencingToken");
     await this.#requester.send({
       method: "DELETE",
       path: resourcePath("groups", name),

@@ -1,4 +1,4 @@
-import { checkCallback } from "./arguments.js";
+import { checkCallback, checkConditions } from "./arguments.js";
 import { checkFields, ONCE } from "./fields.js";
 import type { LeaseManager, WaitedGrant } from "./lease-manager.js";
 import type { Lease } from "./lease.js";
@@ -62,6 +62,7 @@ export class Once {
   /** Invalidates the cached value, so that the next call computes it again. `fencingToken` names the loader to revoke. */
   async remove(name: string, options: RevokeOptions = {}): Promise<void> {
     const path = resourcePath("once", name);
+    checkConditions(options, "fencingToken");
     await this.#requester.send({ method: "DELETE", path, ...signalAndQuery(options, "fencingToken", "reason") });
   }
 }

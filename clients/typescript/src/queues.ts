@@ -1,4 +1,4 @@
-import { checkOptions, checkString } from "./arguments.js";
+import { checkConditions, checkOptions, checkString } from "./arguments.js";
 import { type ConsumeOptions, Consumer, type Handler, type Message, readMessages, undoDequeue } from "./consumer.js";
 import { LeaseLost, type Schemas } from "./errors.js";
 import { CALL, checkFields, DEQUEUE, MESSAGE, MESSAGE_CHANGE, NACK, QUEUE, REDRIVE } from "./fields.js";
@@ -151,7 +151,7 @@ export class Queues {
     return this.#requester.list("queues", prefix, options);
   }
 
-  /** Lists the messages in one `state` without leasing them: `ready` (the default), `delayed`, `leased` or `dead`. */
+  /** Lists the messages in one `state` without leasing them: `ready` (the default), `delayed`, `leased`, `dead`, or for a group `all`. */
   messages(name: string, options: { state?: string; groupId?: string } & CallOptions = {}): Listing<Schemas["QueueMessageReply"]> {
     return this.#requester.pages({ path: resourcePath("queues", name, "messages"), ...signalAndQuery(options, "state", "groupId") });
   }
@@ -179,19 +179,29 @@ export class Queues {
 
   /** Moves dead letters back into the queue, all or those in `messageIds`, and returns how many were moved. */
   async redrive(name: string, options: Schemas["RedriveRequest"] & AuditOptions = {}): Promise<number> {
-    const { reason, signal, ...body } = checkFields(options, REDRIVE);
+    const { reason, signal, ...body } = checkConditions(checkFields(options, REDRIVE), "messageIds", "asOf");
     return (await this.#post<Schemas["RedriveReply"]>(name, "redrive", body, { reason, signal })).redriven;
   }
 
   /**
    * Deletes all messages in the given state and returns their number. Leased messages remain. To cancel one group, pass `all` and its
-   * `groupId`: purging only its dead letter lets the rest run.
+   * `groupId`: purging only its dead letter lets the rest run. If the group has a leased message, a warning is logged, because that message
+   * is retried if its handler fails. `messages` lists it, and `removeMessage` with `force` deletes it.
    */
   async purge(name: string, state: Schemas["PurgedState"], options: { groupId?: string } & AuditOptions = {}): Promise<number> {
-    const { groupId, ...audit } = checkOptions(options, ["groupId", "reason", "signal"]);
-    // The `groupId` of a message without a group must not mean the whole queue.
-    const body = "groupId" in options ? { state, groupId: checkString("groupId", groupId) } : { state };
-    return (await this.#post<Schemas["PurgeReply"]>(name, "purge", body, audit)).purged;
+    const { groupId, ...audit } = checkConditions(checkOptions(options, ["groupId", "reason", "signal"]), "groupId");
+    if (groupId === undefined) {
+      return (await this.#post<Schemas["PurgeReply"]>(name, "purge", { state }, audit)).purged;
+    }
+
+    const body = { state, groupId: checkString("groupId", groupId) };
+    const { purged, leased } = await this.#post<Schemas["PurgeReply"] & { leased: number }>(name, "purge-group", body, audit);
+    if (leased > 0 && state === "all") {
+      const subject = `the group ${JSON.stringify(groupId)} of queue "${name}"`;
+      this.#requester.warn(`purging ${subject} skipped ${leased} leased message(s), which can be delivered again.`);
+    }
+
+    return purged;
   }
 
   /** Stops delivery to all consumers until `resume` is called. The queue still accepts messages. */

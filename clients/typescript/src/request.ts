@@ -1,4 +1,4 @@
-import { checkOptions, checkString } from "./arguments.js";
+import { checkConditions, checkOptions, checkString } from "./arguments.js";
 import type { Pool } from "./attempt.js";
 import type { Schemas } from "./errors.js";
 import { parseJson } from "./json.js";
@@ -99,11 +99,13 @@ export interface AuditOptions extends CallOptions {
 /** The options of a call that revokes leases. */
 export interface RevokeOptions extends AuditOptions {
   /** Names the lease to revoke, so that a later holder is safe. If it has ended, the call throws `PreconditionFailed`. */
-  fencingToken?: number | undefined;
+  fencingToken?: number;
 }
 
 /** The options of a revocation that can end leases which the caller has not named. */
-export interface ForceOptions extends RevokeOptions {
+export interface ForceOptions extends AuditOptions {
+  /** Names the lease to revoke, as in `RevokeOptions`. */
+  fencingToken?: number | undefined;
   /** Revokes all holders, or all that share `fencingToken`. Without it, such a call fails with the code `in-use`. */
   force?: boolean | undefined;
 }
@@ -119,7 +121,7 @@ export function signalAndQuery<T extends CallOptions>(
 
 /** Makes a write conditional. If the condition does not hold, the call throws `PreconditionFailed` and changes nothing. */
 export interface Conditions {
-  /** Write only if the current value has this `etag`. `*` matches any existing value. */
+  /** Write only if the current value has this `etag`. `*` matches any existing value. It may be undefined only beside `ifNoneMatch`. */
   ifMatch?: string;
   /** With `*`, write only if there is no value yet. */
   ifNoneMatch?: "*";
@@ -131,7 +133,10 @@ export function conditionalWrite(options: Conditions & AuditOptions): Pick<Reque
   return { signal, query: { reason }, headers: conditionHeaders(conditions) };
 }
 
-export function conditionHeaders({ ifMatch, ifNoneMatch }: Conditions): Record<string, string> {
+export function conditionHeaders(conditions: Conditions): Record<string, string> {
+  const { ifMatch, ifNoneMatch } = conditions;
+  // A caller that creates or replaces a value passes both options, and only one of them has a value.
+  checkConditions(conditions, ifNoneMatch === undefined ? "ifMatch" : "ifNoneMatch");
   return {
     ...(ifMatch !== undefined && { "If-Match": checkString("ifMatch", ifMatch) }),
     ...(ifNoneMatch !== undefined && { "If-None-Match": checkString("ifNoneMatch", ifNoneMatch) }),

@@ -1,4 +1,4 @@
-import { checkExactIntegers, checkOptions, type Int64 } from "./arguments.js";
+import { checkConditions, checkExactIntegers, checkOptions, type Int64 } from "./arguments.js";
 import type { Schemas } from "./errors.js";
 import { checkFields, TRANSACTION } from "./fields.js";
 import type { LeaseManager } from "./lease-manager.js";
@@ -18,7 +18,7 @@ export async function transact(
   options: CallOptions,
 ): Promise<Schemas["TransactionReply"]> {
   const { signal } = checkOptions(options, ["signal"]);
-  checkFields(transaction, TRANSACTION).if?.forEach(checkExactIntegers);
+  checkConditions(checkFields(transaction, TRANSACTION), "if").if?.forEach(checkExactIntegers);
   const allOperations = [...(transaction.then ?? []), ...(transaction.else ?? [])];
   for (const { increment, setCounter } of allOperations) {
     checkExactIntegers({ ...increment, ...setCounter });

@@ -19,7 +19,10 @@ def start_thread(name: str, work: Callable[..., object], *args: object, daemon: 
 
 
 def run_without_pool(work: Callable[[], object]) -> Future[None]:
-    """Runs work on the calling thread. If that would block an event loop, the work gets a thread of its own."""
+    """Runs work on the calling thread. If that would block an event loop, the work gets a thread of its own.
+
+    That needs a caller whose new threads the interpreter still waits for, which it does not inside ``atexit``.
+    """
     finished: Future[None] = Future()
 
     def run() -> None:
@@ -28,6 +31,11 @@ def run_without_pool(work: Callable[[], object]) -> Future[None]:
         finally:
             finished.set_result(None)
 
+    caller, main = threading.current_thread(), threading.main_thread()
+    # Once the main thread has ended, only a running thread that is not a daemon proves that atexit has not begun.
+    if not main.is_alive() and (caller is main or caller.daemon):
+        run_detached(run)
+        return finished
     try:
         asyncio.get_running_loop()
         start_thread("cleanup", run, daemon=False)

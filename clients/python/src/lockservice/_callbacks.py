@@ -62,8 +62,13 @@ def _is_unfinished(result: object) -> bool:
     if inspect.isawaitable(result) or isinstance(result, (concurrent.futures.Future, *_LAZY_TYPES)):
         return True
     kind = type(result)
-    is_from_itertools = getattr(kind, "__module__", None) == "itertools"
-    return kind in (map, filter, zip) or (is_from_itertools and kind is not itertools.repeat)
+    if kind is enumerate:
+        source, _ = result.__reduce__()[1]  # type: ignore[misc]
+        return _is_unfinished(source)
+    module = getattr(kind, "__module__", None)
+    if module == "multiprocessing.pool":  # Importing it would slow down every program's start.
+        return kind.__name__ in ("IMapIterator", "IMapUnorderedIterator")
+    return kind in (map, filter, zip) or (module == "itertools" and kind is not itertools.repeat)
 
 
 def _pending_items(result: object) -> list[object]:

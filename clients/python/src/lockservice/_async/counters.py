@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from types import EllipsisType
 from typing import Any
 
 from .._clock import Duration
+from .._conditions import condition
 from .._http.messages import keyed_request
 from .._http.wait_queues import WaitKind
 from .._json import duration_fields, fields, parse
@@ -52,15 +54,16 @@ class AsyncCounter(AsyncResource):
         value: int,
         *,
         ttl: Duration | None = None,
-        version: int | None = None,
+        version: int | EllipsisType | None = ...,
         is_new: bool = False,
         reason: str | None = None,
     ) -> CounterState:
         """Sets the value. The counter is deleted after ``ttl`` (at most 400 days), and without one it never expires.
 
         Raises ``PreconditionFailed`` if ``version`` is given and is not the current version, or if ``is_new`` is true
-        and the counter already exists.
+        and the counter already exists. ``version`` may be None only together with ``is_new``.
         """
+        version = condition("version", version, has_other=is_new)
         etag = None if version is None else f'"{version}"'
         body = {"value": value, **duration_fields(ttl=ttl)}
         request = keyed_request("PUT", self._path(reason=reason), body, if_match=etag, is_new=is_new)

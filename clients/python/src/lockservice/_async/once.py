@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from types import EllipsisType
 from typing import Any, NoReturn
 
 from .._clock import Duration, to_ms, to_seconds
+from .._conditions import condition
 from .._http.messages import keyed_request
 from .._leases.state import LeaseState
 from .lease import AsyncAcquirable, AsyncLease
@@ -61,12 +63,12 @@ class AsyncOnce(AsyncAcquirable[AsyncTurn]):
         """
         return await self._acquire()
 
-    async def remove(self, *, fencing_token: int | None = None, reason: str | None = None) -> None:
+    async def remove(self, *, fencing_token: int | EllipsisType = ..., reason: str | None = None) -> None:
         """Invalidates the value, so that the next caller computes it again.
 
         With a loader's ``fencing_token``, raises ``PreconditionFailed`` unless that loader still holds its lease.
         """
-        await self._delete(fencingToken=fencing_token, reason=reason)
+        await self._delete(fencingToken=condition("fencing_token", fencing_token), reason=reason)
 
     def _new_lease(self, grant: Any, state: LeaseState) -> AsyncTurn:
         return AsyncTurn(self, state, True, grant.get("value"))

@@ -12,6 +12,7 @@ from typing import Any, Literal, TypeVar
 
 from .. import models
 from .._clock import Duration, to_seconds, wait_seconds
+from .._conditions import condition
 from .._http.credentials import Credentials, FilePath
 from .._http.endpoints import Endpoints, parse_urls
 from .._http.messages import keyed_request, with_query
@@ -276,7 +277,8 @@ class Client:
 
         .. note:: Preview: this API may change in a minor release.
         """
-        request = keyed_request("POST", "/v1/transactions", {"if": conditions, "then": then, "else": otherwise})
+        body = {"if": condition("conditions", conditions), "then": then, "else": otherwise}
+        request = keyed_request("POST", "/v1/transactions", body)
         lease_ids = _ended_lease_ids([*then, *otherwise])
         request = replace(request, serves_leases=bool(lease_ids))
         with self._session.lease_manager.ending(lease_ids) as ended:

@@ -7,9 +7,11 @@ import contextlib
 import logging
 from collections.abc import Generator
 from dataclasses import replace
+from types import EllipsisType
 from typing import Any
 
 from .._clock import to_ms
+from .._conditions import condition
 from .._http.messages import Request, Response, keyed_request
 from .._json import encode, parse
 from ..errors import NotFound, ServiceError
@@ -39,7 +41,7 @@ class Config(Resource):
         self,
         value: Any,
         *,
-        etag: str | None = None,
+        etag: str | EllipsisType | None = ...,
         is_new: bool = False,
         lease_id: str | None = None,
         comment: str | None = None,
@@ -47,8 +49,10 @@ class Config(Resource):
         """Stores ``bytes`` unchanged, and any other value as JSON.
 
         Raises ``PreconditionFailed`` if ``etag`` is given and is not the current ETag, or if ``is_new`` is true and the
-        key already exists. With ``lease_id``, the key is deleted when that lease ends.
+        key already exists. ``etag`` may be None only together with ``is_new``. With ``lease_id``, the key is deleted
+        when that lease ends.
         """
+        etag = condition("etag", etag, has_other=is_new)
         request = keyed_request("PUT", self._path(comment=comment, leaseId=lease_id), if_match=etag, is_new=is_new)
         if isinstance(value, bytes):
             request = replace(request, body=value).with_headers({"Content-Type": "application/octet-stream"})
@@ -56,9 +60,9 @@ class Config(Resource):
             request = replace(request, body=encode(value))
         return parse(ConfigState, self._session.send(request))
 
-    def remove(self, *, etag: str | None = None, reason: str | None = None) -> None:
+    def remove(self, *, etag: str | EllipsisType = ..., reason: str | None = None) -> None:
         """Deletes the key. Raises ``PreconditionFailed`` if the current ETag is not ``etag``."""
-        self._delete(if_match=etag, reason=reason)
+        self._delete(if_match=condition("etag", etag), reason=reason)
 
     def history(self) -> list[ConfigState]:
         """Returns the retained versions, newest first."""

@@ -4,9 +4,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from types import EllipsisType
 from typing import Any
 
 from .._clock import Duration, to_ms, wait_seconds
+from .._conditions import condition
 from .._http.messages import Request, lease_request
 from .._http.wait_queues import WaitKind
 from .._json import fields, parse
@@ -73,13 +75,13 @@ class Group(Acquirable[Membership], Observable):
         body = self._get_when(kind, wait, has_changed, ("too-few-members",), members=members, after=after)
         return parse(GroupState, body)
 
-    def remove(self, member: str, *, fencing_token: int | None = None, reason: str | None = None) -> None:
+    def remove(self, member: str, *, fencing_token: int | EllipsisType = ..., reason: str | None = None) -> None:
         """Removes a member by revoking its lease.
 
         With the member's ``fencing_token``, raises ``PreconditionFailed`` if it has left or has joined again. The token
         of one of the group's ``delays`` ends only that delay.
         """
-        self._delete(member=member, fencingToken=fencing_token, reason=reason)
+        self._delete(member=member, fencingToken=condition("fencing_token", fencing_token), reason=reason)
 
     def _new_lease(self, grant: Any, state: LeaseState) -> Membership:
         return Membership(self, state)

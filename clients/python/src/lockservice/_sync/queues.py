@@ -4,22 +4,26 @@
 from __future__ import annotations
 
 import threading
+import logging
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from types import EllipsisType
 from typing import Any, Literal
 
 from .._clock import Duration, to_seconds, wait_seconds
+from .._conditions import condition
 from .._http.messages import ending_request, keyed_request, path_segment
 from .._http.wait_queues import WaitKind
 from .._json import duration_fields, fields, parse
 from .._leases.message import Message
 from ..errors import LeaseLost
-from ..models import EnqueueResult, NewMessage, QueueState, StoredMessage
+from ..models import EnqueueResult, NewMessage, PurgeCount, QueueState, StoredMessage
 from .consumer import Consumer
 from .deliveries import Deliveries
 from .resource import Resource
 from .runtime import check_callback
+
+_log = logging.getLogger("lockservice")
 
 
 class Queue(Resource):
@@ -183,9 +187,9 @@ class Queue(Resource):
         return parse(QueueState, self._post("resume", reason=reason))
 
     def messages(
-        self, state: Literal["ready", "delayed", "leased", "dead"] | None = None, *, group_id: str | None = None
+        self, state: Literal["ready", "delayed", "leased", "dead", "all"] | None = None, *, group_id: str | None = None
     ) -> list[StoredMessage]:
-        """Lists the messages in a state, by default ``ready``, without delivering them."""
+        """Lists the messages in a state, by default ``ready``, without delivering them. ``all`` needs a ``group_id``."""
         return self._session.list(StoredMessage, self._path("messages"), state=state, groupId=group_id)
 
     def message(self, message_id: str) -> StoredMessage:
@@ -215,19 +219,25 @@ class Queue(Resource):
         *,
         group_id: str | EllipsisType = ...,
         reason: str | None = None,
-    ) -> int:
+    ) -> PurgeCount:
         """Deletes the messages in a state and returns their number. Leased messages are never purged.
 
-        To cancel one group, pass ``all`` and its ``group_id``. Purging only its dead letter lets the rest run.
+        To cancel one group, pass ``all`` and its ``group_id``. Purging only its dead letter lets the rest run. If the
+        group has a leased message, the result's ``leased`` counts it and a warning is logged, because that message is
+        retried if its handler fails. ``remove_message`` with ``force`` deletes it.
         """
-        if group_id is None:  # That is the group_id of a message without a group, and must not mean the whole queue.
-            raise TypeError("group_id must be a string, but is None.")
-        body = fields(state=state, group_id=None if group_id is ... else group_id)
-        return int((self._post("purge", body, reason=reason))["purged"])
+        body = fields(state=state, group_id=condition("group_id", group_id))
+        reply = self._post("purge" if group_id is ... else "purge-group", body, reason=reason)
+        count = PurgeCount(reply["purged"])
+        count.leased = reply.get("leased")
+        if count.leased and state == "all":
+            template = "Purging the group %r of %r skipped %d leased message(s), which can be delivered again."
+            _log.warning(template, group_id, self.name, count.leased)
+        return count
 
-    def redrive(self, *, message_ids: Sequence[str] | None = None, reason: str | None = None) -> int:
+    def redrive(self, *, message_ids: Sequence[str] | EllipsisType = ..., reason: str | None = None) -> int:
         """Moves dead letters back into the queue, by default all of them, and returns their number."""
-        body = fields(message_ids=message_ids)
+        body = fields(message_ids=condition("message_ids", message_ids))
         return int((self._post("redrive", body, reason=reason))["redriven"])
 
     def remove(self, *, reason: str | None = None) -> None:
