@@ -24,6 +24,8 @@ leases: dict[str, Any] = {}
 workers: dict[str, tuple[threading.Event, asyncio.Task[None]]] = {}
 spawned: dict[str, list[asyncio.Future[Any]]] = {}
 consumers: list[asyncio.Future[Any]] = []
+latest_consumers: dict[str, tuple[Any, asyncio.Future[Any]]] = {}
+"""By queue: the event that unblocks the handlers, and the consumer's end."""
 closed: set[object] = set()
 thread_starter = ThreadPoolExecutor(1)
 """Starting thousands of threads can take a minute, but ``spawn`` must return at once."""
@@ -136,6 +138,10 @@ async def execute(client: Any, step: dict[str, Any]) -> dict[str, Any]:  # noqa:
             return {"count": len(await result(client.queue(name).dequeue(**options(step, "waitMs"))))}
         case "consume":
             await start_consumer(client, step)
+        case "unblock":
+            latest_consumers[name][0].set()
+        case "consumed":
+            return dict(await latest_consumers[name][1])
         case "ack":
             (message,) = await result(client.queue(name).dequeue())
             await result(client.queue(name).ack(message))
@@ -205,6 +211,7 @@ async def start(client: Any, under: str, name: str, times: dict[str, Any]) -> No
 
 async def start_consumer(client: Any, step: dict[str, Any]) -> None:
     started = threading.Event()
+    unblocked: Any = asyncio.Event() if USE_ASYNCIO else threading.Event()
 
     async def handle(message: Message) -> None:
         started.set()
@@ -213,15 +220,24 @@ async def start_consumer(client: Any, step: dict[str, Any]) -> None:
         if step.get("hang"):
             cancelled: Any = asyncio.Event() if USE_ASYNCIO else message.lost
             await result(cancelled.wait())
+        while step.get("block") and not unblocked.is_set():
+            with contextlib.suppress(asyncio.CancelledError):
+                await result(unblocked.wait())
 
     def handle_blocking(message: Message) -> None:
         run_blocking(handle(message))
 
-    async def run() -> None:
+    async def run() -> dict[str, str]:
         handler = handle if USE_ASYNCIO else handle_blocking
-        await result(client.queue(step["name"]).consume(handler, **options(step, "shutdownTimeoutMs")))
+        settings = options(step, "concurrency", "leaseMs", "shutdownTimeoutMs")
+        try:
+            await result(client.queue(step["name"]).consume(handler, **settings))
+        except Exception as error:
+            return {"failure": str(error)}
+        return {}
 
     consumers.append(in_background(run()))
+    latest_consumers[step["name"]] = (unblocked, consumers[-1])
     await asyncio.to_thread(started.wait)
 
 

@@ -147,7 +147,7 @@ def test_handler_that_lost_its_lease_neither_acknowledges_nor_rejects(client: Cl
             raise RejectMessage
 
     queue.consume(handle, lease=3600, stop=stop)
-    assert queue.message(message_id).state in ("delayed", "ready")
+    assert queue.message(message_id).state == "leased"
 
 
 def test_message_lease_is_renewed_while_its_handler_runs(client: Client) -> None:

@@ -1,3 +1,4 @@
+import { AckBatcher, MAX_MESSAGES_PER_REQUEST } from "./ack-batcher.js";
 import { checkCallback, checkDuration, checkOptions, describe } from "./arguments.js";
 import { linkSignals, MAX_TIMER_MS, now, onAbort } from "./clock.js";
 import { inBackground } from "./environment.js";
@@ -6,6 +7,7 @@ import { checkFields } from "./fields.js";
 import { hideField } from "./json.js";
 import type { LeaseManager } from "./lease-manager.js";
 import { type Held, Lease, type LeaseOperations } from "./lease.js";
+import { OverdueHandlers } from "./overdue-handlers.js";
 import { clientProblem, toError } from "./problems.js";
 import { type Renewal, Renewer } from "./renewer.js";
 import { readJson, type Request, resourcePath, type Response, type Withdraw } from "./request.js";
@@ -14,7 +16,6 @@ import { complete, LazyResult } from "./work.js";
 
 /** How long one dequeue request waits. */
 const POLL_MS = 30_000;
-const MAX_MESSAGES_PER_REQUEST = 100;
 const MAX_RETRY_DELAY_MS = 604_800_000;
 
 /** How long a stopping consumer retries an ack, a nack or a withdrawal. Kubernetes kills a process 30 s after SIGTERM. */
@@ -28,7 +29,7 @@ export type Message<T> = Schemas["MessageReply"] & { body: T };
 
 /**
  * Processes one message. `lease.signal` is aborted if the message's lease is lost. The message is then not acknowledged, even if the
- * handler returns normally, and another consumer may receive it. The same happens when `shutdownTimeoutMs` has elapsed.
+ * handler returns normally, and is redelivered when the lease has expired. The signal is also aborted when `shutdownTimeoutMs` has elapsed.
  */
 export type Handler<T> = (message: Message<T>, lease: Omit<Held, "fencingToken">) => unknown;
 
@@ -78,10 +79,10 @@ export function readMessages<T>(response: Response): Message<T>[] {
 /** The nack for the messages of a dequeue that no handler will get, or undefined if there are none. @internal */
 export function undoDequeue(queue: string, response: Response): Request | undefined {
   const leaseIds = readMessages(response).map((message) => message.leaseId);
-  if (leaseIds.length === 0) {
-    return undefined;
-  }
+  return leaseIds.length === 0 ? undefined : releaseRequest(queue, leaseIds);
+}
 
+function releaseRequest(queue: string, leaseIds: string[]): Request {
   return { method: "POST", path: resourcePath("queues", queue, "nack"), body: { leaseIds, outcome: "released" }, endsLeases: true };
 }
 
@@ -95,7 +96,13 @@ export class Consumer<T> {
   readonly #options: ConsumeOptions;
   readonly #leaseMs: number;
   readonly #renewer: Renewer;
-  readonly #handling = new Set<Promise<void>>();
+  readonly #acks = new AckBatcher((leaseIds, onFailure) => this.#sendSettlement("ack", { leaseIds }, onFailure));
+  readonly #overdue = new OverdueHandlers({
+    release: (delivery) => this.#releaseKept(delivery),
+    onStuck: (messageId, count) => this.#onStuck(messageId, count),
+  });
+  /** One promise for each occupied slot, with the function that stops waiting for its handler. */
+  readonly #handling = new Map<Promise<void>, () => void>();
   readonly #returning = new Set<Promise<void>>();
   /** Starts the timers that count from the moment the consumer begins to stop. See `#afterStopping`. */
   readonly #stopTimers = new Set<() => void>();
@@ -126,7 +133,7 @@ export class Consumer<T> {
       while (!signal.aborted) {
         await this.#receive(Math.min(concurrency - this.#handling.size, MAX_MESSAGES_PER_REQUEST), signal);
         if (this.#handling.size >= concurrency) {
-          await Promise.race(this.#handling);
+          await Promise.race(this.#handling.keys());
         }
       }
     } catch (error) {
@@ -136,7 +143,9 @@ export class Consumer<T> {
     } finally {
       dispose();
       this.#beginStopping();
-      await Promise.all([...this.#handling, ...this.#returning]);
+      await Promise.all([...this.#handling.keys(), ...this.#returning]);
+      // A handler may have run out of time during the shutdown.
+      this.#overdue.stop();
     }
 
     this.#fatal.signal.throwIfAborted();
@@ -145,6 +154,37 @@ export class Consumer<T> {
   #beginStopping(): void {
     this.#isStopping = true;
     this.#stopTimers.forEach((start) => start());
+    this.#overdue.stop();
+  }
+
+  #onStuck(messageId: string, count: number): void {
+    this.#requester.warn(
+      `the handler of message ${messageId} of queue "${this.#queue}" is still running 60 s after it was cancelled. ` +
+        "It keeps its slot until it ends. Make the handler react to its cancellation.",
+    );
+    const { concurrency = 1 } = this.#options;
+    if (count < concurrency || this.#isStopping) {
+      return;
+    }
+
+    const text =
+      `The consumer of queue "${this.#queue}" has ended, because stuck handlers hold all its ${concurrency} slot(s). ` +
+      "They ignored their cancellation at the queue's maxHoldMs. Restart the process.";
+    this.#requester.error(text);
+    // Only the stuck handlers have such timers now, and their shutdown timeout would keep the process alive.
+    this.#stopTimers.clear();
+    this.#fatal.abort(new Error(text));
+    this.#handling.forEach((giveUp) => giveUp());
+  }
+
+  #releaseKept(delivery: Lease): void {
+    // A kept delivery that has lost its lease must count, so that the message eventually becomes a dead letter.
+    if (delivery.isHeld) {
+      this.#release([delivery.leaseId]);
+    }
+
+    delivery.markReleased();
+    this.#renewer.remove(delivery);
   }
 
   /** Calls `action` when `ms` have passed since now and since the consumer began to stop. Returns a function that cancels this. */
@@ -179,21 +219,30 @@ export class Consumer<T> {
     });
     let messages = readMessages<T>(response);
     if (messages.length > 0 && now() - leasedAt > this.#leaseMs / 10) {
+      const leaseIds = messages.map((message) => message.leaseId);
       try {
-        const leaseIds = messages.map((message) => message.leaseId);
-        const { sentAt, ttls } = await this.#extend(leaseIds, (extension) => this.#requester.send({ ...extension, signal }));
+        const { sentAt, ttls, outOfTime } = await this.#extend(leaseIds, (extension) => this.#requester.send({ ...extension, signal }));
         leasedAt = sentAt;
         messages = messages.filter((message) => ttls.has(message.leaseId));
+        if (outOfTime?.length) {
+          // These leases still last, and would count as failed deliveries that no handler has seen.
+          this.#release(outOfTime);
+        }
       } catch (error) {
-        this.#return((timeout) => this.#requester.send({ ...undoDequeue(this.#queue, response)!, signal: timeout }));
+        this.#release(leaseIds);
         return this.#requester.backOff(request.path, error, signal);
       }
     }
 
     for (const message of messages) {
-      const handled = new Promise<void>((resolve, reject) => this.#handle(message, leasedAt, resolve).then(resolve, reject));
-      const task = handled.finally(() => this.#handling.delete(task));
-      this.#handling.add(task);
+      const lease = this.#createLease(message, leasedAt);
+      this.#renewer.add(lease);
+      if (this.#isStopping || !this.#overdue.tryKeep(lease, message.messageId)) {
+        const { promise, resolve, reject } = Promise.withResolvers<void>();
+        const task = promise.finally(() => this.#handling.delete(task));
+        this.#handling.set(task, resolve);
+        this.#handle(message, lease, resolve).then(resolve, reject);
+      }
     }
   }
 
@@ -210,33 +259,30 @@ export class Consumer<T> {
     return new Lease(resource, grant, this.#leaseMs / 5, leasedAt + this.#leaseMs, operations, this.#requester);
   }
 
-  /** `onStuck` is called if the handler ignores its cancellation. It then keeps its message, but the consumer no longer waits for it. */
-  async #handle(message: Message<T>, leasedAt: number, onStuck: () => void): Promise<void> {
-    const { leaseId } = message;
-    const lease = this.#createLease(message, leasedAt);
-    this.#renewer.add(lease);
-    let settlement = this.#post("ack", { leaseIds: [leaseId] });
+  /** `giveUp` is called if the handler ignores a shutdown. It then keeps its message, but the consumer no longer waits for it. */
+  async #handle(message: Message<T>, lease: Lease, giveUp: () => void): Promise<void> {
+    const mayStart = !this.#isStopping && lease.isHeld;
+    let nack: object | undefined;
     try {
-      if (this.#isStopping || !lease.isHeld) {
+      if (!mayStart) {
         throw new ReleaseMessage(0);
       }
 
-      await this.#runHandler(message, lease, onStuck);
-      // A handler may react to its aborted signal by returning early. The signal is aborted shortly before the lease expires, so the
-      // service would still accept an ack and delete the unfinished message.
+      await this.#runHandler(message, lease, giveUp);
       if (lease.wasLost) {
         lease.check();
       }
     } catch (error) {
-      settlement = this.#post("nack", { leaseIds: [leaseId], ...this.#reportFailure(error, message, lease) });
+      nack = this.#reportFailure(error, message, lease);
     }
 
+    // A lease that was lost under its handler is left to expire. An ack could delete a message whose handler has returned early because of
+    // the loss. A nack would let the group's next message overlap work that the handler has left running.
+    const mustExpire = mayStart && lease.wasLost && !lease.wasStopped;
     try {
       // The handler may have settled the message itself, for example in a transaction.
-      if (!lease.wasReleased) {
-        // An extension that the ack overtakes is rejected, which is not a loss. From here on, only the ack's response reports one.
-        lease.beginPendingRelease();
-        await this.#leases.track(this.#settle(settlement, lease));
+      if (!lease.wasReleased && !mustExpire) {
+        await this.#leases.track(this.#settle(lease, nack));
       }
     } catch (error) {
       void this.#report(error, message, lease);
@@ -264,8 +310,7 @@ export class Consumer<T> {
       void this.#report(error, message, lease);
     }
 
-    // After a loss, the handler may have mistaken its aborted signal for a fault of the message.
-    if (error instanceof RejectMessage && lease.isHeld) {
+    if (error instanceof RejectMessage) {
       return { outcome: "rejected", reason };
     }
 
@@ -273,15 +318,20 @@ export class Consumer<T> {
   }
 
   /** Throws `HandlerCancelled` if the handler outlasts the shutdown timeout, however it ends. */
-  async #runHandler(message: Message<T>, lease: Lease, onStuck: () => void): Promise<void> {
+  async #runHandler(message: Message<T>, lease: Lease, giveUp: () => void): Promise<void> {
     let cancelled: HandlerCancelled | undefined;
-    let giveUp: ReturnType<typeof setTimeout> | undefined;
+    let giveUpTimer: ReturnType<typeof setTimeout> | undefined;
     const stopTimer = this.#afterStopping(this.#options.shutdownTimeoutMs ?? 20_000, () => {
       cancelled = new HandlerCancelled();
-      giveUp = setTimeout(onStuck, CANCELLATION_MS);
+      giveUpTimer = setTimeout(giveUp, CANCELLATION_MS);
       lease.interrupt(cancelled);
       lease.stopWork();
       void this.#report(cancelled, message, lease);
+    });
+    const stopWatching = onAbort(lease.signal, () => {
+      if (lease.isOutOfTime) {
+        this.#overdue.add(lease, message.messageId);
+      }
     });
     try {
       await this.#leases.handlers.call(lease, () => complete("The handler", () => this.#handler(message, lease)));
@@ -289,7 +339,9 @@ export class Consumer<T> {
       throw cancelled ?? error;
     } finally {
       stopTimer();
-      clearTimeout(giveUp);
+      clearTimeout(giveUpTimer);
+      stopWatching();
+      this.#overdue.remove(lease);
     }
 
     if (cancelled) {
@@ -297,17 +349,33 @@ export class Consumer<T> {
     }
   }
 
-  /** Sends an ack or nack. Once the consumer is stopping, the retries end after `STOPPING_TIMEOUT_MS`. */
-  async #settle(request: Request, lease: Lease): Promise<void> {
+  /** Sends a nack with the given fields, or else an ack. @throws LeaseLost */
+  async #settle(lease: Lease, nack: object | undefined): Promise<void> {
+    const { leaseId } = lease;
+    lease.beginSettling();
+    const lost = await (nack ? this.#sendSettlement("nack", { leaseIds: [leaseId], ...nack }) : this.#acks.ack(leaseId));
+    if (lost.includes(leaseId)) {
+      lease.confirmLost();
+      lease.check();
+    }
+  }
+
+  /** Returns the ids of the leases that were lost. Once the consumer is stopping, the retries end after `STOPPING_TIMEOUT_MS`. */
+  async #sendSettlement(operation: "ack" | "nack", body: { leaseIds: string[] }, onFailure?: () => void): Promise<string[]> {
     const controller = new AbortController();
     const detail = "The consumer stopped before the service confirmed the ack or nack.";
     const stopTimer = this.#afterStopping(STOPPING_TIMEOUT_MS, () => controller.abort(toError(clientProblem("outcome-unknown", detail))));
     try {
-      await this.#requester.send({ ...request, endsLeases: true, signal: controller.signal });
+      const response = await this.#requester.send({
+        ...this.#post(operation, body),
+        endsLeases: true,
+        signal: controller.signal,
+        onFailure,
+      });
+      return response.mayBeDuplicate ? [] : readJson<{ lost: string[] }>(response).lost;
     } catch (error) {
       if (error instanceof LeaseLost) {
-        lease.confirmLost();
-        throw lease.lossError(error);
+        return body.leaseIds;
       }
 
       throw error;
@@ -336,6 +404,10 @@ export class Consumer<T> {
     }
   }
 
+  #release(leaseIds: string[]): void {
+    this.#return((timeout) => this.#requester.send({ ...releaseRequest(this.#queue, leaseIds), signal: timeout }));
+  }
+
   /** Returns messages to the queue in the background. If that fails, they are redelivered when their leases expire. */
   #return(send: (timeout: AbortSignal) => Promise<unknown>): void {
     const timeout = new AbortController();
@@ -348,11 +420,13 @@ export class Consumer<T> {
   async #extend(leaseIds: string[], send: (request: Request) => Promise<Response>): Promise<Renewal> {
     try {
       const response = await send({ ...this.#post("extend", { leaseIds, leaseMs: this.#leaseMs }), idempotent: true, servesLeases: true });
-      const lost = new Set(readJson<Schemas["ExtendReply"]>(response).lost);
-      return { sentAt: response.sentAt, ttls: new Map(leaseIds.filter((id) => !lost.has(id)).map((id) => [id, this.#leaseMs])) };
+      const { lost, outOfTime = [] } = readJson<{ lost: string[]; outOfTime?: string[] }>(response);
+      const extended = leaseIds.filter((id) => !lost.includes(id));
+      return { sentAt: response.sentAt, ttls: new Map(extended.map((id) => [id, this.#leaseMs])), outOfTime };
     } catch (error) {
       if (error instanceof LeaseLost) {
-        return { sentAt: now(), ttls: new Map() };
+        const { outOfTime = [] } = error.problem as { outOfTime?: string[] };
+        return { sentAt: now(), ttls: new Map(), outOfTime };
       }
 
       throw error;

@@ -7,6 +7,8 @@ import type { Logger } from "./options.js";
 import { clientProblem } from "./problems.js";
 import type { CallOptions } from "./request.js";
 
+const OUT_OF_TIME = "the delivery ran out of time (the queue's maxHoldMs)";
+
 /** The part of a lease that protected work needs. Tests can pass their own implementation. */
 export interface Held {
   /** Increases with every exclusive grant. Send it with your writes, so that your storage can reject those of an earlier holder. */
@@ -52,6 +54,8 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
   #isStopping = false;
   #pendingReleases = 0;
   #isRenewalRejected = false;
+  #isOutOfTime = false;
+  #isSettling = false;
   #expiresAt: number;
   #endError: LeaseLost | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -169,6 +173,16 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
     return !this.isHeld && this.#state === "lost";
   }
 
+  /** Whether the service has rejected an extension because of the queue's `maxHoldMs`. @internal */
+  get isOutOfTime(): boolean {
+    return this.#isOutOfTime;
+  }
+
+  /** Whether `stopWork` has ended the lease for its holder, although the service still knows it. @internal */
+  get wasStopped(): boolean {
+    return this.#isStopping;
+  }
+
   /** @internal */
   get wasReleased(): boolean {
     return this.#state === "released";
@@ -217,7 +231,9 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
    * that request has ended. The lease's deadline still applies meanwhile.
    * @internal
    */
-  renewalRejected(): void {
+  renewalRejected({ isOutOfTime = false } = {}): void {
+    // A lost lease keeps its first cause.
+    this.#isOutOfTime ||= isOutOfTime && this.isHeld;
     this.#isRenewalRejected = true;
     if (this.#pendingReleases === 0) {
       this.markLost();
@@ -235,6 +251,12 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
     if (this.#isRenewalRejected) {
       this.renewalRejected();
     }
+  }
+
+  /** Call before a consumer's ack or nack. From then on, only that request's result reports a loss. @internal */
+  beginSettling(): void {
+    this.#isSettling = true;
+    this.beginPendingRelease();
   }
 
   /** Records that the holder has given up the lease. Abort listeners are not called, because that is not a loss. @internal */
@@ -262,7 +284,8 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
     const logger = this.#logger;
     this.#logger = undefined;
     this.#abort();
-    inBackground(() => logger?.warn(`lost the lease on ${this.#resource}: it has expired or was revoked.`));
+    const cause = this.#isOutOfTime ? OUT_OF_TIME : "it has expired or was revoked";
+    inBackground(() => logger?.warn(`lost the lease on ${this.#resource}: ${cause}.`));
   }
 
   /** The error for work or a request that failed with `cause` after the lease had ended. @internal */
@@ -285,7 +308,8 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
 
   /** Aborts `signal` unless it already is, and returns the error that describes the end of the lease. */
   #abort(): LeaseLost {
-    const what = this.#state === "lost" ? "has expired or was revoked" : "was released";
+    const loss = this.#isOutOfTime ? `was lost: ${OUT_OF_TIME}` : "has expired or was revoked";
+    const what = this.#state === "lost" ? loss : "was released";
     const detail = `The lease on ${this.#resource} ${what}. Another client may hold the resource.`;
     this.#endError ??= new LeaseLost(clientProblem("lease-lost", detail, 410));
     this.#controller.abort(this.#endError);
@@ -294,7 +318,11 @@ export class Lease<G extends Grant = Grant> implements Held, AsyncDisposable {
 
   #isHeldAt(time: number): boolean {
     if (this.#state === "held" && this.#expiresAt - time <= this.marginMs) {
-      this.confirmLost();
+      if (this.#isSettling) {
+        this.#state = "released";
+      } else {
+        this.confirmLost();
+      }
     }
 
     return this.#state === "held";

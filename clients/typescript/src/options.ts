@@ -5,6 +5,8 @@ import { defaultOwner, environmentVariable } from "./environment.js";
 /** Receives the client's warnings. `console` and most logging libraries fit. */
 export interface Logger {
   warn(message: string): void;
+  /** Receives the error that ends a consumer whose handlers are stuck. Default: `warn`. */
+  error?(message: string): void;
 }
 
 /** The settings of a `Client`. All are optional. */

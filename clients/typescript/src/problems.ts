@@ -117,8 +117,8 @@ export function parseProblem(baseUrl: string, response: CompleteResponse): Schem
     problem.retryAfterMs ??= retryAfterSeconds * 1000;
   }
 
-  // Remove the field `lost`: it contains lease ids, which are secrets, and errors are often logged.
-  return hideField(problem, "lost");
+  // These fields contain lease ids, which are secrets, and errors are often logged.
+  return hideField(hideField(problem, "lost"), "outOfTime");
 }
 
 export function hasProblemType(response: Pick<CompleteResponse, "header">): boolean {

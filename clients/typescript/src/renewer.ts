@@ -6,6 +6,8 @@ import type { Lease } from "./lease.js";
 export interface Renewal {
   sentAt: number;
   ttls: Map<string, number>;
+  /** The lost leases of messages that have reached their queue's `maxHoldMs`. */
+  outOfTime?: string[];
 }
 
 /** Sends one request. The renewer sends the next one by `resendAt`, unless this one has succeeded. */
@@ -62,13 +64,13 @@ export class Renewer {
   }
 
   /** Records the result of a renewal request for these leases. */
-  apply(leases: Lease[], { sentAt, ttls }: Renewal): void {
+  apply(leases: Lease[], { sentAt, ttls, outOfTime = [] }: Renewal): void {
     const time = checkedNow();
     // A lease that was released while the request was in flight is no longer in the map.
     for (const lease of leases.filter((lease) => this.#dueTimes.has(lease))) {
       const ttlMs = ttls.get(lease.leaseId);
       if (ttlMs === undefined) {
-        lease.renewalRejected();
+        lease.renewalRejected({ isOutOfTime: outOfTime.includes(lease.leaseId) });
         if (!lease.needsRenewal(time)) {
           this.remove(lease);
         }

@@ -55,6 +55,8 @@ export interface Request {
   retryForever?: boolean;
   /** Whether the attempts and the pauses between them keep the process from exiting. Default: true. */
   keepsProcessAlive?: boolean;
+  /** Called whenever an attempt has failed. */
+  onFailure?: (() => void) | undefined;
   /** Called if the caller cancels a request that may have been applied. */
   onAbandoned?: ((withdraw: Withdraw) => void) | undefined;
 }

@@ -185,8 +185,16 @@ export class Requester {
   }
 
   warn(message: string): void {
+    this.#log("warn", message);
+  }
+
+  error(message: string): void {
+    this.#log(typeof this.#settings.logger.error === "function" ? "error" : "warn", message);
+  }
+
+  #log(level: "warn" | "error", message: string): void {
     try {
-      this.#settings.logger.warn(`lockservice: ${message}`);
+      this.#settings.logger[level]!(`lockservice: ${message}`);
     } catch {
       // A failing logger must not end a wait, a consumer or a candidacy.
     }
@@ -296,6 +304,7 @@ export class Requester {
           return { ...result, mayBeDuplicate: ambiguous !== undefined };
         }
 
+        request.onFailure?.();
         if (ambiguous && request.endsLeases && problem.code === "lease-lost") {
           return { sentAt: result.sentAt, status: 204, header: () => undefined, body: new Uint8Array(), mayBeDuplicate: true };
         }

@@ -6,6 +6,7 @@ import { testBursts } from "./bursts.ts";
 import { testCalls } from "./calls.ts";
 import { testCleanup } from "./cleanup.ts";
 import { testConnects } from "./connects.ts";
+import { testConsumerRules } from "./consumer-rules.ts";
 import { testCredentials } from "./credentials.ts";
 import { testFaults, testGlobalFaults } from "./faults.ts";
 import { testLeaders } from "./leaders.ts";
@@ -53,3 +54,4 @@ describe("with exclusive use of the service and the clock", () => testGlobalFaul
 describe("the renewals' connection pool", testRenewalPool);
 describe("in fake time", testRetryLimit);
 describe("with fake timers", testTimers);
+describe("the consumer's rules", testConsumerRules);

@@ -5,7 +5,7 @@ from __future__ import annotations
 import errno
 import re
 import socket
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any, ClassVar
 
 _TRANSIENT_CODES = ("idempotency-in-progress", "overloaded", "quota-exceeded", "too-many-waiters")
@@ -16,8 +16,8 @@ class ServiceError(Exception):
     """The service rejected a request or did not respond. Nothing was changed, unless this is an ``OutcomeUnknown``.
 
     Attributes:
-        problem: The response body (RFC 9457), with the field names and units of the HTTP API. The field ``lost`` is
-            left out, because it contains lease ids.
+        problem: The response body (RFC 9457), with the field names and units of the HTTP API. The fields ``lost`` and
+            ``outOfTime`` are left out, because they contain lease ids.
         code: The stable error code, such as ``lock-held``. It is ``unreachable`` if there was no response, and
             ``http-404`` or similar if the response did not come from the service.
         status: The HTTP status, or 0 if there was no response.
@@ -122,6 +122,8 @@ class LeaseLost(ServiceError):
     """The lease has expired or was revoked, so another client may hold the resource. Stop the protected work."""
 
     codes = ("lease-lost",)
+    _out_of_time: Sequence[str] = ()
+    """For a rejected extension, the ids of the leases that have reached their queue's ``max_hold``."""
 
     def __init__(self, problem: Mapping[str, Any] | None = None) -> None:
         detail = "The lease has expired or was revoked. Another client may hold the resource."

@@ -33,12 +33,15 @@ class AsyncConsumer:
         self._abort: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         """A future that is only used as a flag: it is cancelled when the handlers are cancelled."""
         self._fatal: BaseException | None = None
+        self._is_stuck = False
+        """Whether stuck handlers hold all slots, so that waiting for them is pointless."""
 
     async def run(self, stop: asyncio.Event | None) -> None:
         # Code that cancels all tasks, as asyncio.run does on exit, cancels the handlers without calling _drain. This
         # sentinel task detects that case: it is cancelled too, and it cancels _abort before any handler resumes.
         sentinel = asyncio.create_task(asyncio.wait_for(self._abort, None))
         reporting_close = self._deliveries.client_closing.on_cancel(on_this_loop(self._interrupt.trigger))
+        self._end_when_stuck()
         try:
             with self._interrupt, reporting_close, on_stop(stop, self._interrupt.trigger):
                 while self._fatal is None and not (stop and stop.is_set()):
@@ -46,11 +49,24 @@ class AsyncConsumer:
         finally:
             self._deliveries.begin_stopping()
             try:
-                await self._drain()
+                self._deliveries.release_kept()
+                if not self._is_stuck:
+                    await self._drain()
+                await self._deliveries.wait_for_releases()
             finally:
                 sentinel.cancel()
         if self._fatal is not None:
             raise self._fatal
+
+    def _end_when_stuck(self) -> None:
+        interrupt = on_this_loop(self._interrupt.trigger)
+
+        def end(error: RuntimeError) -> None:
+            self._is_stuck = True
+            self._fatal = self._fatal or error
+            interrupt()
+
+        self._deliveries.end_when_stuck(self._concurrency, end)
 
     async def _fill_free_slots(self) -> None:
         if len(self._running) >= self._concurrency:
@@ -88,17 +104,18 @@ class AsyncConsumer:
         self._running.difference_update(self._handling.values())
 
     async def _call_handler(self, message: Message) -> None:
-        try:
-            with interrupt_on_loss(message._state):
-                await call(self._handler, message)
-        except BaseException as error:
+        with self._deliveries.handling(message):
+            try:
+                with interrupt_on_loss(message._state):
+                    await call(self._handler, message)
+            except BaseException as error:
+                if message._state.is_inherited:
+                    exit_forked_child(error)
+                raise
+            finally:
+                self._handling.pop(message, None)
             if message._state.is_inherited:
-                exit_forked_child(error)
-            raise
-        finally:
-            self._handling.pop(message, None)
-        if message._state.is_inherited:
-            exit_forked_child(None)
+                exit_forked_child(None)
 
     async def _handle(self, message: Message) -> None:
         if not self._deliveries.try_start(message):

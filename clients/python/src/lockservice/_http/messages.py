@@ -14,7 +14,7 @@ from urllib.parse import quote, urlencode
 
 from .._clock import to_ms
 from .._json import encode
-from ..errors import OutcomeUnknown, ServiceError, error_from_problem
+from ..errors import LeaseLost, OutcomeUnknown, ServiceError, error_from_problem
 from ..models import Event
 
 MAX_WAIT = 600.0
@@ -35,6 +35,8 @@ class Request:
     """For a waiting call, when it entered the client's queues."""
     cutoff: Callable[[], float] | None = None
     """Returns a time at which retries end even if the retry timeout has not elapsed. It may change between attempts."""
+    on_failure: Callable[[], object] | None = None
+    """Called whenever an attempt has failed."""
     route: str = ""
     """If set, the path that selects the instance instead of ``path``."""
     due_at: float | None = None
@@ -104,8 +106,13 @@ class Response:
         if retry_after.isdecimal():
             problem["retryAfterMs"] = int(retry_after) * 1000
         if details := self._problem_details():
-            details.pop("lost", None)  # This field contains lease ids, which are secrets, and errors are often logged.
-            return error_from_problem(problem | details)
+            # These fields contain lease ids, which are secrets, and errors are often logged.
+            details.pop("lost", None)
+            out_of_time = details.pop("outOfTime", ())
+            error = error_from_problem(problem | details)
+            if isinstance(error, LeaseLost):
+                error._out_of_time = out_of_time
+            return error
         if self.status in (414, 431) or (self.status == 400 and not self.body):
             # The service's web server rejects malformed HTTP without a body, and would reject a retry too.
             detail = "The request's URL or headers are too large, or a name has U+0000. Check names, reason and token."

@@ -117,6 +117,8 @@ class Retry:
     def delay_after(self, error: ServiceError) -> float:
         """Returns the seconds until the next attempt, or raises the call's final error."""
         self._in_flight = False
+        if self._request.on_failure:
+            self._request.on_failure()
         if not error.is_transient:
             if self.had_unknown_outcome and error.status in (401, 403):
                 # The service checks the credentials before it looks for the idempotency record.

@@ -157,18 +157,20 @@ class LeaseManager:
 
         self._in_background(undo_unless_expired, self._undo_executor)
 
-    def return_messages(self, queue_path: str, lease_ids: Sequence[str], outcome: str) -> None:
+    def return_messages(self, queue_path: str, lease_ids: Sequence[str], outcome: str) -> Future[None]:
         """Makes messages available again without a backoff, in the background."""
-        self._in_background(lambda: self._return_messages(queue_path, lease_ids, outcome))
+        return self._in_background(lambda: self._return_messages(queue_path, lease_ids, outcome))
 
-    def settle(self, message: LeaseState, request: Request, *, is_resend: bool) -> Future[None]:
-        """Sends an ack or nack of a closed client in the background. A resend may find the message already settled."""
+    def settle(self, messages: Sequence[LeaseState], request: Request, *, is_resend: bool) -> Future[None]:
+        """Sends an ack or nack of a closed client in the background. A resend may find the messages already settled."""
 
         def send() -> None:
             try:
-                self._transport.send(request, timeout=self._undo_timeout)
+                lost = self._transport.send(request, timeout=self._undo_timeout).lost_leases()
             except LeaseLost:
-                if not is_resend:
+                lost = [message.lease_id for message in messages]
+            for message in messages:
+                if message.lease_id in lost and not is_resend:
                     message.log_loss()
 
         return self._in_background(send)
@@ -177,12 +179,18 @@ class LeaseManager:
         def extend(lease_ids: Sequence[str], resend_at: float) -> Mapping[str, float]:
             request = renewing_request(f"{queue_path}/extend", {"leaseIds": lease_ids, "leaseMs": lease_ms})
             try:
-                lost = self._transport.send_once(replace(request, due_at=resend_at)).json()["lost"]
-            except LeaseLost:
-                return {}
+                reply = self._transport.send_once(replace(request, due_at=resend_at)).json()
+                lost, out_of_time = reply["lost"], reply.get("outOfTime")
+            except LeaseLost as rejection:
+                lost, out_of_time = lease_ids, rejection._out_of_time
+            if out_of_time:
+                for lease in renewer.leases:
+                    if lease.lease_id in out_of_time and lease.is_held:  # A lost lease keeps its first cause.
+                        lease.is_out_of_time = True
             return {lease_id: lease_ms / 1000 for lease_id in lease_ids if lease_id not in lost}
 
-        return Renewer(extend, MAX_MESSAGES_PER_REQUEST)
+        renewer = Renewer(extend, MAX_MESSAGES_PER_REQUEST)
+        return renewer
 
     def close(self, caller: object) -> Future[None] | None:
         """Asks all work to stop, and stops renewing the leases that no work owns.

@@ -49,6 +49,8 @@ class Message:
         self._state = LeaseState(self.lease_id, 0, 0, float("inf"))
         self._is_started = False
         self._is_settled = False
+        self._must_expire = False
+        """Whether the lease was lost while the consumer used it, so that the consumer sends no ack or nack."""
 
     @property
     def lost(self) -> threading.Event:

@@ -106,7 +106,7 @@ class Renewer:
         """Drops the leases that have ended, and renews those that are due. Returns whether any leases remain."""
         for lease in [lease for lease in self._leases if not lease.needs_renewal]:
             self._leases.discard(lease)
-            if not lease.is_released:
+            if lease.is_in_use and not lease.is_released:
                 lease.log_loss()
         if not self._leases:
             return False

@@ -20,6 +20,8 @@ _log = logging.getLogger("lockservice")
 MAX_SLEEP = 1.0
 """Timers stop while the machine is suspended, so a thread that waits for a deadline rereads the clock this often."""
 
+_OUT_OF_TIME = "the delivery ran out of time (the queue's maxHoldMs)"
+
 
 class DeadlineEvent(threading.Event):
     """An event that also counts as set once a deadline has passed.
@@ -94,7 +96,12 @@ class LeaseState:
         self.is_urgent = False
         """Whether an extra renewal is due at once. The success of an earlier renewal does not clear this flag."""
         self.is_in_use = False
-        """Whether renewals have begun. A grant that the client discards before that is no loss to the application."""
+        """Whether the application relies on the lease, so that its loss is logged.
+
+        That begins with the renewals. For a message it ends with the handler, because the ack's result decides then.
+        """
+        self.is_out_of_time = False
+        """Whether the service has rejected an extension because of the queue's ``max_hold``."""
         self.is_released = False
         self.is_stopping = False
         self.lost = DeadlineEvent(self.time_until_lost)
@@ -144,7 +151,9 @@ class LeaseState:
     def loss(self, rejection: LeaseLost | None = None) -> LeaseLost:
         """Returns the error for the holder. It keeps the other fields of the service's ``rejection``."""
         detail = f"The lease on {self.name} has expired or was revoked. Another client may hold the resource."
-        if self.is_stopping:
+        if self.is_out_of_time:
+            detail = f"The lease on {self.name} was lost: {_OUT_OF_TIME}."
+        elif self.is_stopping:
             detail = f"The work on {self.name} must stop, because its client was closed or its consumer was stopped."
         problem = rejection.problem if rejection else {"code": "lease-lost"}
         return LeaseLost({**problem, "detail": detail})
@@ -152,8 +161,8 @@ class LeaseState:
     def log_loss(self) -> None:
         """Only the first call has an effect."""
         if self._loss_logged.acquire(blocking=False):
-            template = "The lease on %s was lost: it was revoked or could not be renewed in time."
-            run_detached(lambda: _log.warning(template, self.name))
+            cause = _OUT_OF_TIME if self.is_out_of_time else "it was revoked or could not be renewed in time"
+            run_detached(lambda: _log.warning("The lease on %s was lost: %s.", self.name, cause))
 
     @contextlib.contextmanager
     def detecting_loss(self) -> Iterator[None]:

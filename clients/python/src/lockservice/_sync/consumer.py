@@ -37,19 +37,24 @@ class Consumer:
         self._running = 0
         self._stopping = CancelToken()
         self._fatal: BaseException | None = None
+        self._is_stuck = False
+        """Whether stuck handlers hold all slots, so that waiting for them is pointless."""
 
     def run(self, stop: threading.Event | None) -> None:
         check_stop(stop)
         context = contextvars.copy_context()
         reporting_stop = self._stopping.on_cancel(self._on_stop)
         reporting_close = self._deliveries.client_closing.on_cancel(self._stopping.cancel)
+        self._deliveries.end_when_stuck(self._concurrency, self._end_stuck)
         try:
             with reporting_stop, reporting_close, self._stopping.linked_to(stop), self._stopping.applied():
                 while not self._stopping.is_cancelled and not (stop and stop.is_set()):
                     self._fill_free_slots(context)
         finally:
             self._deliveries.begin_stopping()
+            self._deliveries.release_kept()
             self._drain()
+            self._deliveries.wait_for_releases()
         if self._fatal is not None:
             raise self._fatal
 
@@ -58,10 +63,16 @@ class Consumer:
         self._deliveries.begin_stopping()
         self._finished.put(None)
 
+    def _end_stuck(self, error: RuntimeError) -> None:
+        self._is_stuck = True
+        self._fail(error)
+
     def _drain(self) -> None:
         """Waits for the running handlers, and cancels those that outlast the shutdown timeout."""
         for _ in self._threads:
             self._inbox.put(None)
+        if self._is_stuck:
+            return
         for thread in self._threads:
             thread.join(self._deliveries.time_left(self._shutdown_timeout))
         if overdue := list(self._handling):
@@ -114,12 +125,13 @@ class Consumer:
     def _handle(self, message: Message) -> BaseException | None:
         self._handling[message] = threading.current_thread()
         failure = None
-        try:
-            call(self._handler, message)
-        except BaseException as error:
-            failure = error
-        if message._state.is_inherited:
-            exit_forked_child(failure)
+        with self._deliveries.handling(message):
+            try:
+                call(self._handler, message)
+            except BaseException as error:
+                failure = error
+            if message._state.is_inherited:
+                exit_forked_child(failure)
         del self._handling[message]
         if failure is not None and ends_consumer(failure):
             self._fail(failure)

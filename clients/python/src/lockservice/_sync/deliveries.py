@@ -1,5 +1,5 @@
 # Generated from _async/deliveries.py by scripts/generate_sync.py. Do not edit.
-"""Dequeues messages, and acks or nacks them. ``consumer.py`` runs the handlers concurrently."""
+"""Dequeues messages and decides how each delivery ends. ``consumer.py`` runs the handlers concurrently."""
 
 from __future__ import annotations
 
@@ -8,23 +8,24 @@ import contextlib
 import functools
 import logging
 import math
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future
-from dataclasses import replace
 
 from .._callbacks import IncompleteCall, describe
 from .._cancellation import leave_current_token
 from .._clock import Duration, now, to_ms, to_seconds
-from .._http.messages import Request, ending_request, lease_request, renewing_request
+from .._http.messages import Request, lease_request, renewing_request
 from .._http.wait_queues import WaitKind
 from .._http.wakeup import check_open
 from .._json import duration_fields, fields, parse
 from .._leases.manager import MAX_MESSAGES_PER_REQUEST
 from .._leases.message import Message, RejectMessage, ReleaseMessage
+from .._leases.overdue_handlers import OverdueHandlers
 from .._leases.state import LeaseState
 from ..errors import LeaseLost, ServiceError
 from .resource import Resource
 from .runtime import current_caller, sleep, wait_for_cleanup
+from .settler import Settler
 from .waits import WaitingCall
 
 _log = logging.getLogger("lockservice")
@@ -58,6 +59,10 @@ class Deliveries:
         self._consumers = queue._session.consumers
         self._unsettled: set[Message] = set()
         self._ended: Future[None] = Future()
+        self._settler = Settler(queue, lambda started_at: max(started_at, self._stopped_at) + _STOPPING_TIMEOUT)
+        self._overdue = OverdueHandlers(queue.name, self._release_kept)
+        self._releases: set[Future[None]] = set()
+        """The nacks in flight for deliveries that were kept, or that ran out of time before a handler got them."""
         self.client_closing = self._consumers.closing
         """Once this is cancelled, the consumer must stop."""
 
@@ -99,6 +104,31 @@ class Deliveries:
         """Limits the retries of every ack and nack, including those in flight. Any thread may call this."""
         self._stopped_at = min(self._stopped_at, now())
 
+    def end_when_stuck(self, concurrency: int, end: Callable[[RuntimeError], object]) -> None:
+        """Calls ``end``, on any thread, if stuck handlers come to hold all slots before the consumer is stopping."""
+
+        def on_stuck(count: int) -> None:
+            if count < concurrency or self._stopped_at < math.inf:
+                return
+            self.begin_stopping()
+            error = RuntimeError(
+                f"The consumer of {self._queue.name!r} has ended, because stuck handlers hold all its {concurrency} "
+                "slot(s). They ignored their cancellation at the queue's maxHoldMs. Restart the process."
+            )
+            _log.error("%s", error)
+            end(error)
+
+        self._overdue.on_stuck = on_stuck
+
+    def release_kept(self) -> None:
+        """Call this after the last ``poll``. It starts the nacks of the deliveries that no handler will get."""
+        self._overdue.release_all()
+
+    def wait_for_releases(self) -> None:
+        give_up_at = now() + _STOPPING_TIMEOUT
+        for release in self._releases.copy():
+            wait_for_cleanup(release, max(0, give_up_at - now()))
+
     def time_left(self, shutdown_timeout: float) -> float | None:
         """The seconds for which the handlers of a stopping consumer may still run, or None for no limit."""
         return None if math.isinf(shutdown_timeout) else max(0, self._stopped_at + shutdown_timeout - now())
@@ -112,9 +142,18 @@ class Deliveries:
         message._is_started = not is_stopping and message._state.is_held
         return message._is_started
 
+    @contextlib.contextmanager
+    def handling(self, message: Message) -> Iterator[None]:
+        """Surrounds the call of a handler."""
+        try:
+            with self._overdue.watching(message):
+                yield
+        finally:
+            message._must_expire = message.lost.is_set() and not message._state.is_stopping
+
     def cancel(self, message: Message) -> None:
         """Tells a handler that has outlasted the shutdown timeout to stop. Its message will not be acknowledged."""
-        if message._state.is_stopping:
+        if message.lost.is_set():
             return
         template = "The consumer of %r is stopping, so the handler of message %s is cancelled."
         _log.warning(template, self._queue.name, message.message_id)
@@ -147,7 +186,10 @@ class Deliveries:
         return messages
 
     def poll(self, max_messages: int) -> list[Message]:
-        """Waits for messages and starts renewing their leases. An outage is logged and yields no messages."""
+        """Waits for messages and starts renewing their leases. An outage is logged and yields no messages.
+
+        The result omits the deliveries that are kept, because a handler that ran out of time still has their message.
+        """
         try:
             messages = self.dequeue(min(max_messages, MAX_MESSAGES_PER_REQUEST), _POLL_WAIT, WaitKind.STANDING)
         except ServiceError as error:
@@ -158,64 +200,66 @@ class Deliveries:
             return []
         for message in messages:
             self._renewer.add(message._state)
-        return messages
+        return [message for message in messages if not self._overdue.try_keep(message)]
 
     def settle(self, message: Message, failure: BaseException | None) -> None:
-        """Acknowledges the message, or returns it to the queue if its handler raised ``failure`` or lost the lease."""
-        if message._state.is_stopping:
+        """Acknowledges the message, or returns it to the queue if its handler raised ``failure``."""
+        state = message._state
+        if failure is not None and not state.is_stopping:
+            self._log_failure(message, failure)
+        # A released lease means that the handler has settled the message itself, for example in a transaction.
+        if state.is_stopping or state.is_released or message._must_expire:
             self.abandon(message)
             return
-        # A handler may react to ``message.lost`` by returning early. That event is set while a fifth of the lease still
-        # remains, so the service would accept an ack and delete the unfinished message. A handler may also mistake the
-        # loss for a fault of the message, and reject it.
-        if isinstance(failure, RejectMessage | None) and message.lost.is_set():
-            detail = "The consumer lost the message's lease before its handler finished."
-            failure = LeaseLost({"code": "lease-lost", "detail": detail})
-        body: dict[str, object] = {"leaseIds": [message.lease_id]}
-        if failure is not None:
-            body |= self._report_failure(message, failure)
-        if message._state.is_released:  # The handler has settled the message itself, for example in a transaction.
-            self.abandon(message)
-            return
-        started_at = now()
-        request = ending_request(self._queue._path("ack" if failure is None else "nack"), body)
-        request = replace(request, cutoff=lambda: max(started_at, self._stopped_at) + _STOPPING_TIMEOUT)
-        closed = self._queue._session.transport.closed
-        was_open = not closed.is_cancelled
-        with message._state.pending_release():
-            try:
-                self._queue._session.send(request)
-            except LeaseLost:
-                message._state.log_loss()
-            except ServiceError as error:
-                _log.warning("Message %s of %r may be delivered again: %s", message.message_id, self._queue.name, error)
-            except RuntimeError:
-                if not closed.is_cancelled:
-                    raise
-                wait_for_cleanup(self._lease_manager.settle(message._state, request, is_resend=was_open))
+        state.is_in_use = False
+        with state.pending_release():
+            if failure is None:
+                self._settler.ack(message)
+            else:
+                self._settler.nack(message, self._nack_options(message, failure))
             self._stop_renewing(message)
         self._end_handling(message)
 
     def abandon(self, message: Message) -> None:
-        """Returns the message to the queue in the background, unless it has already been acked or nacked."""
-        if self._stop_renewing(message):
+        """Returns the message to the queue in the background, unless it has already been acked or nacked.
+
+        A lease that was lost under its handler is left to expire. An ack could delete a message whose handler has
+        returned early because of the loss. A nack would let the group's next message overlap work that the handler has
+        left running, as on another thread.
+        """
+        if self._stop_renewing(message) and not message._must_expire:
             message.lost.set()  # A cancelled handler may have left work running on another thread.
             outcome = "failed" if message._is_started else "released"
             self._lease_manager.return_messages(self._queue._path(), [message.lease_id], outcome)
         self._end_handling(message)
 
+    def _release_kept(self, message: Message) -> None:
+        # A kept delivery that has lost its lease must count, so that the message eventually becomes a dead letter.
+        if self._stop_renewing(message) and not message.lost.is_set():
+            self._release([message.lease_id])
+
+    def _release(self, lease_ids: Sequence[str]) -> None:
+        release = self._lease_manager.return_messages(self._queue._path(), lease_ids, "released")
+        self._releases.add(release)
+        release.add_done_callback(self._releases.discard)
+
     def _end_handling(self, message: Message) -> None:
         self._lease_manager.end_handling(message._state)
         self._unsettled.discard(message)
 
-    def _report_failure(self, message: Message, failure: BaseException) -> dict[str, object]:
-        """Logs a handler's exception, unless it is routine, and returns the fields of the nack."""
+    def _log_failure(self, message: Message, failure: BaseException) -> None:
+        """Logs a handler's exception, unless it is routine or only follows from a loss, which has its own warning."""
+        if isinstance(failure, ReleaseMessage) or ends_consumer(failure):
+            return
+        is_cancellation = not isinstance(failure, Exception)
+        if message._must_expire and (is_cancellation or isinstance(failure, LeaseLost | RejectMessage)):
+            return
+        template = "The handler failed on message %s of %r, delivery %d."
+        _log.error(template, message.message_id, self._queue.name, message.delivery_count, exc_info=failure)
+
+    def _nack_options(self, message: Message, failure: BaseException) -> dict[str, object]:
         if isinstance(failure, ReleaseMessage):
             return {"outcome": "released", "delayMs": to_ms(failure.delay)}
-        is_logged_as_loss = isinstance(failure, LeaseLost) and message.lost.is_set()
-        if not ends_consumer(failure) and not is_logged_as_loss:
-            template = "The handler failed on message %s of %r, delivery %d."
-            _log.error(template, message.message_id, self._queue.name, message.delivery_count, exc_info=failure)
         reason = describe(failure).replace(message.lease_id, "<redacted>")
         reason = reason.encode(errors="backslashreplace").decode()  # A file name can contain lone surrogates.
         if isinstance(failure, RejectMessage):
@@ -231,13 +275,16 @@ class Deliveries:
         body = {"leaseIds": lease_ids, "leaseMs": to_ms(self._lease)}
         try:
             response = self._queue._session.transport.send(renewing_request(self._queue._path("extend"), body))
-        except LeaseLost:
-            return [], now()
+            reply, sent_at = response.json(), response.sent_at
+            lost, out_of_time = reply["lost"], reply.get("outOfTime")
+        except LeaseLost as rejection:
+            lost, out_of_time, sent_at = lease_ids, rejection._out_of_time, now()
         except BaseException:
             self._lease_manager.return_messages(self._queue._path(), lease_ids, "released")
             raise
-        lost = response.json()["lost"]
-        return [message for message in messages if message.lease_id not in lost], response.sent_at
+        if out_of_time:  # These leases still last, and would count as failed deliveries that no handler has seen.
+            self._release(out_of_time)
+        return [message for message in messages if message.lease_id not in lost], sent_at
 
 
 def ends_consumer(failure: BaseException) -> bool:

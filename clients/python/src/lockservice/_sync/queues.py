@@ -80,11 +80,12 @@ class Queue(Resource):
     ) -> None:
         """Calls ``handler`` for each message until ``stop`` is set. It continues through outages.
 
-        A message is acknowledged when its handler returns while the message's lease is held. It is returned to the
-        queue if the handler raises, or if ``message.lost`` was set, which cancels a task but not a thread. A handler
-        that gives up early for any other reason, such as ``stop``, must raise. A message can also be delivered again
-        after a crash, so handlers should be idempotent. Raise ``ReleaseMessage`` to postpone a message without
-        counting the delivery, or ``RejectMessage`` to make it a dead letter at once.
+        A message is acknowledged when its handler returns while the message's lease is held, and is returned to the
+        queue if the handler raises. A lost lease sets ``message.lost``, which cancels a task but not a thread, and the
+        message is then delivered again when the lease has expired. A handler that gives up early for any other reason,
+        such as ``stop``, must raise. A message can also be delivered again after a crash, so handlers should be
+        idempotent. Raise ``ReleaseMessage`` to postpone a message without counting the delivery, or ``RejectMessage``
+        to make it a dead letter at once.
 
         Setting ``stop``, ``KeyboardInterrupt`` and task cancellation all stop dequeuing and wait for the running
         handlers. An interrupt or cancellation is then raised again. One that arrives during that wait ends the wait,
@@ -109,7 +110,8 @@ class Queue(Resource):
         Raises:
             TypeError: The handler is a generator function, or an async function that was passed to ``Client``, or it
                 has returned unfinished work.
-            RuntimeError: The client was closed, which stops the consumer as ``stop`` does.
+            RuntimeError: The client was closed, which stops the consumer as ``stop`` does. Or every slot is held by a
+                handler that is still running 60 s after the queue's ``max_hold`` cancelled it. End the process then.
         """
         check_callback(handler)
         if not isinstance(concurrency, int) or concurrency < 1:
@@ -189,7 +191,7 @@ class Queue(Resource):
     def messages(
         self, state: Literal["ready", "delayed", "leased", "dead", "all"] | None = None, *, group_id: str | None = None
     ) -> list[StoredMessage]:
-        """Lists the messages in a state, by default ``ready``, without delivering them. ``all`` needs a ``group_id``."""
+        """Lists the messages in a state, by default ``ready``, without delivering them. ``all`` needs ``group_id``."""
         return self._session.list(StoredMessage, self._path("messages"), state=state, groupId=group_id)
 
     def message(self, message_id: str) -> StoredMessage:

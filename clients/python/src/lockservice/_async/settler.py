@@ -1,0 +1,70 @@
+"""Sends the acks and nacks of a consumer."""
+
+from __future__ import annotations
+
+import functools
+import logging
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+
+from .._clock import now
+from .._http.messages import Request, ending_request
+from .._leases.ack_batches import AckBatches
+from .._leases.message import Message
+from ..errors import LeaseLost, ServiceError
+from .resource import AsyncResource
+from .runtime import wait_for_cleanup
+
+_log = logging.getLogger("lockservice")
+
+
+class AsyncSettler:
+    """Its methods return when the request has a result. They log a lost lease or a failure for each message."""
+
+    def __init__(self, queue: AsyncResource, cutoff: Callable[[float], float]) -> None:
+        """``cutoff`` takes the time at which a request was started, and returns the time at which its retries end."""
+        self._queue = queue
+        self._cutoff = cutoff
+        self._batches = AckBatches()
+
+    async def ack(self, message: Message) -> None:
+        batch = self._batches.add(message)
+        if batch.messages[0] is not message:
+            await wait_for_cleanup(batch.ended)
+            return
+        try:
+            while not batch.admitted.done():
+                await wait_for_cleanup(batch.admitted, self._batches.admit())
+            request = self._request("ack", batch.messages, {})
+            request = replace(request, on_failure=functools.partial(self._batches.remove, batch))
+            await self._send(request, batch.messages)
+        finally:
+            self._batches.remove(batch)
+            batch.ended.set_result(None)
+
+    async def nack(self, message: Message, options: Mapping[str, object]) -> None:
+        await self._send(self._request("nack", [message], options), [message])
+
+    def _request(self, action: str, messages: Sequence[Message], options: Mapping[str, object]) -> Request:
+        body: dict[str, object] = {"leaseIds": [message.lease_id for message in messages], **options}
+        return replace(ending_request(self._queue._path(action), body), cutoff=functools.partial(self._cutoff, now()))
+
+    async def _send(self, request: Request, messages: Sequence[Message]) -> None:
+        session = self._queue._session
+        leases = [message._state for message in messages]
+        was_open = not session.transport.closed.is_cancelled
+        lost: list[str] = []
+        try:
+            lost = (await session.transport.send(request)).lost_leases()
+        except LeaseLost:
+            lost = [lease.lease_id for lease in leases]
+        except ServiceError as error:
+            for message in messages:
+                _log.warning("Message %s of %r may be delivered again: %s", message.message_id, self._queue.name, error)
+        except RuntimeError:
+            if not session.transport.closed.is_cancelled:
+                raise
+            await wait_for_cleanup(session.lease_manager.settle(leases, request, is_resend=was_open))
+        for lease in leases:
+            if lease.lease_id in lost:
+                lease.log_loss()

@@ -1,0 +1,101 @@
+"""Tracks the handlers that ran out of time. See "Running out of time" in clients/conformance/README.md."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import logging
+import threading
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field
+
+from .._background import start_thread
+from .message import Message
+
+_log = logging.getLogger("lockservice")
+
+_STUCK_AFTER = 60.0
+
+
+@dataclass
+class _Overdue:
+    ended: threading.Event = field(default_factory=threading.Event)
+    kept: list[Message] = field(default_factory=list)
+    is_stuck: bool = False
+
+
+class OverdueHandlers:
+    """Keeps one hung message from taking a slot with each redelivery, and reports the handlers that never end.
+
+    Thread-safe. A handler is *overdue* from the moment its lease is lost to the queue's ``max_hold`` until it ends, and
+    *stuck* once that has lasted a minute. Each overdue handler has a thread that waits for that minute, so a blocked
+    event loop cannot suppress the warning.
+    """
+
+    def __init__(self, queue_name: str, release: Callable[[Message], None]) -> None:
+        """``release`` returns a kept delivery to the queue, unless its lease has been lost."""
+        self._queue_name = queue_name
+        self._release = release
+        # Reentrant, because the garbage collector can end an abandoned task's handler at any allocation.
+        self._lock = threading.RLock()
+        self._running: set[Message] = set()
+        self._overdue: dict[Message, _Overdue] = {}
+        self.on_stuck: Callable[[int], object] = lambda _: None
+        """Called on a background thread with the number of stuck handlers, whenever that number has grown."""
+
+    @contextlib.contextmanager
+    def watching(self, message: Message) -> Iterator[None]:
+        """Surrounds the call of a handler."""
+        self._running.add(message)
+        try:
+            with message._state.lost.listening(functools.partial(self._on_loss, message)):
+                yield
+        finally:
+            with self._lock:
+                self._running.discard(message)
+                overdue = self._overdue.pop(message, None)
+            if overdue:
+                overdue.ended.set()
+                self._release_kept(overdue)
+
+    def try_keep(self, delivery: Message) -> bool:
+        """Keeps the delivery if an overdue handler is still working on an earlier delivery of its message."""
+        with self._lock:
+            for message, overdue in self._overdue.copy().items():
+                if message.message_id == delivery.message_id:
+                    overdue.kept = [*(kept for kept in overdue.kept if kept._state.is_held), delivery]
+                    return True
+        return False
+
+    def release_all(self) -> None:
+        for overdue in self._overdue.copy().values():
+            self._release_kept(overdue)
+
+    def _release_kept(self, overdue: _Overdue) -> None:
+        # The renewer reports losses while it holds its own lock, which a release needs too. So release outside of ours.
+        with self._lock:
+            kept, overdue.kept = overdue.kept, []
+        for delivery in kept:
+            self._release(delivery)
+
+    def _on_loss(self, message: Message) -> None:
+        if not message._state.is_out_of_time or message._state.is_inherited:
+            return
+        with self._lock:
+            if message in self._running and message not in self._overdue:
+                self._overdue[message] = _Overdue()
+                start_thread("overdue", self._wait_until_stuck, message, self._overdue[message])
+
+    def _wait_until_stuck(self, message: Message, overdue: _Overdue) -> None:
+        if overdue.ended.wait(_STUCK_AFTER):
+            return
+        _log.warning(
+            "The handler of message %s of %r is still running 60 s after it was cancelled. It keeps its slot until it "
+            "ends. Make the handler react to its cancellation.",
+            message.message_id,
+            self._queue_name,
+        )
+        with self._lock:
+            overdue.is_stuck = True
+            count = sum(other.is_stuck for other in self._overdue.copy().values())
+        self.on_stuck(count)
