@@ -204,11 +204,12 @@ def test_process_with_a_stuck_handler_exits(scripted: ScriptedQueue, consume: st
 
 def test_hung_message_takes_one_thread_of_each_of_two_workers(client: Client, service: LocalService) -> None:
     queue, workers = client.queue("hung-in-two"), [Worker(False), Worker(False)]
-    queue.set(max_hold=1, max_deliveries=4, backoff=0)
-    queue.enqueue("hung")
-    options: dict[str, Any] = {"concurrency": 4, "lease": 4}
+    queue.set(max_hold=1, max_deliveries=3, backoff=0)
+    message_id = queue.enqueue("hung").message_id
+    options: dict[str, Any] = {"concurrency": 4, "lease": SHORT_TTL}
     with workers[0].consuming(service.url, queue.name, **options):  # noqa: SIM117
         with workers[1].consuming(service.url, queue.name, **options):
+            eventually(lambda: queue.message(message_id).delivery_count == 3)
             eventually(lambda: queue.get().dead_lettered == 1)
             assert max(len(worker.handled) for worker in workers) == 1
 

@@ -76,8 +76,8 @@ export class Queues {
    * Resolves after `options.signal` is aborted or the client is closed, once the running handlers have finished or have been cancelled
    * (`shutdownTimeoutMs`). While it is stopping, it retries each ack or nack for at most 10 s.
    *
-   * Rejects on a permanent error, such as `Forbidden`. It also rejects when every slot is held by a handler that is still running 60 s after
-   * the queue's `maxHoldMs` aborted its signal. Let that error end the process.
+   * Rejects on a permanent error, such as `Forbidden`. It also rejects when every slot is held by a handler that is still running 60 s
+   * after the queue's `maxHoldMs` aborted its signal. Let that error end the process.
    */
   async consume<T = unknown>(name: string, handler: Handler<T>, options: ConsumeOptions = {}): Promise<void> {
     const consumer = new Consumer<T>(this.#requester, this.#leases, this.#owner, name, handler, options);
