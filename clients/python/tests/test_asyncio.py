@@ -240,7 +240,7 @@ async def test_handler_that_returns_after_losing_its_lease_does_not_acknowledge(
         queue = client.queue("async-unfinished")
         message_id = (await queue.enqueue("x")).message_id
         await queue.consume(handle, lease=3600, stop=stop)
-        assert (await queue.message(message_id)).state in ("delayed", "ready")
+        assert (await queue.message(message_id)).state == "leased"
 
 
 def test_handler_that_swallows_the_cancellation_of_all_tasks_does_not_acknowledge(
