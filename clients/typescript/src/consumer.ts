@@ -206,9 +206,6 @@ export class Consumer<T> {
   async #receive(max: number, signal: AbortSignal): Promise<void> {
     const request = this.#post("dequeue", { max, leaseMs: this.#leaseMs, owner: this.#owner });
     const onAbandoned = (withdraw: Withdraw) => this.#return((timeout) => withdraw((reply) => undoDequeue(this.#queue, reply), timeout));
-    // The response does not say when the leases began, so the client counts them from when it sent the request. After a long wait, that
-    // estimate leaves too little lease time, so the leases are extended before the handlers start.
-    let leasedAt = now();
     const response = await this.#requester.send({
       ...request,
       waitMs: POLL_MS,
@@ -217,6 +214,9 @@ export class Consumer<T> {
       signal,
       onAbandoned,
     });
+    // The response does not say when the leases began, so the client counts them from when it sent the last attempt, which restarts them.
+    // After a long wait, that estimate leaves too little lease time, so the leases are extended before the handlers start.
+    let leasedAt = response.sentAt;
     let messages = readMessages<T>(response);
     if (messages.length > 0 && now() - leasedAt > this.#leaseMs / 10) {
       const leaseIds = messages.map((message) => message.leaseId);
@@ -225,7 +225,7 @@ export class Consumer<T> {
         leasedAt = sentAt;
         messages = messages.filter((message) => ttls.has(message.leaseId));
         if (outOfTime?.length) {
-          // These leases still last, and would count as failed deliveries that no handler has seen.
+          // These leases still last, and no handler has started, so there is no need to await their end.
           this.#release(outOfTime);
         }
       } catch (error) {
@@ -420,12 +420,12 @@ export class Consumer<T> {
   async #extend(leaseIds: string[], send: (request: Request) => Promise<Response>): Promise<Renewal> {
     try {
       const response = await send({ ...this.#post("extend", { leaseIds, leaseMs: this.#leaseMs }), idempotent: true, servesLeases: true });
-      const { lost, outOfTime = [] } = readJson<{ lost: string[]; outOfTime?: string[] }>(response);
+      const { lost, outOfTime = [] } = readJson<Schemas["ExtendReply"]>(response);
       const extended = leaseIds.filter((id) => !lost.includes(id));
       return { sentAt: response.sentAt, ttls: new Map(extended.map((id) => [id, this.#leaseMs])), outOfTime };
     } catch (error) {
       if (error instanceof LeaseLost) {
-        const { outOfTime = [] } = error.problem as { outOfTime?: string[] };
+        const { outOfTime = [] } = error.problem;
         return { sentAt: now(), ttls: new Map(), outOfTime };
       }
 

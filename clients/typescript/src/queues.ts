@@ -197,7 +197,7 @@ export class Queues {
     }
 
     const body = { state, groupId: checkString("groupId", groupId) };
-    const { purged, leased } = await this.#post<Schemas["PurgeReply"] & { leased: number }>(name, "purge-group", body, audit);
+    const { purged, leased } = await this.#post<Schemas["PurgeGroupReply"]>(name, "purge-group", body, audit);
     if (leased > 0 && state === "all") {
       const subject = `the group ${JSON.stringify(groupId)} of queue "${name}"`;
       this.#requester.warn(`purging ${subject} skipped ${leased} leased message(s), which can be delivered again.`);

@@ -281,7 +281,7 @@ class AsyncDeliveries:
         except BaseException:
             self._lease_manager.return_messages(self._queue._path(), lease_ids, "released")
             raise
-        if out_of_time:  # These leases still last, and would count as failed deliveries that no handler has seen.
+        if out_of_time:  # These leases still last, and no handler has started, so there is no need to await their end.
             self._release(out_of_time)
         return [message for message in messages if message.lease_id not in lost], sent_at
 
