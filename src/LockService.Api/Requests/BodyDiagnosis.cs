@@ -37,7 +37,7 @@ internal static class BodyDiagnosis
         }
         catch (InvalidOperationException)
         {
-            throw Malformed("The body has a field whose name is not valid Unicode.");
+            throw InvalidFieldName();
         }
 
         if (errors.None)
@@ -45,6 +45,8 @@ internal static class BodyDiagnosis
             throw Malformed("The body does not match the schema in /openapi.yaml.");
         }
     }
+
+    internal static ProblemException InvalidFieldName() => Malformed("The body has a field whose name is not valid Unicode.");
 
     /// <summary>Checks the fields of an object or the entries of a dictionary.</summary>
     /// <returns>The fields that can be deserialized.</returns>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using LockService.Api.Problems;
 using LockService.Contracts.Validation;
 
@@ -28,7 +29,7 @@ internal sealed class RequestErrors
     internal string? FirstField { get; private set; }
 
     /// <summary>The index of the first invalid operation of a transaction; otherwise null.</summary>
-    internal int? Index { get; set; }
+    internal int? Index { get; private set; }
 
     /// <summary>The messages by field, in ordinal order of the fields.</summary>
     internal IReadOnlyDictionary<string, IReadOnlyList<string>> ByField => _errors ?? [];
@@ -49,6 +50,15 @@ internal sealed class RequestErrors
     {
         _tooLarge = true;
         Add(field, message);
+    }
+
+    /// <summary>Sets <see cref="Index"/> if the first error is in a list of operations, such as <c>then[2].increment</c>.</summary>
+    internal void SetIndexFromFirstField()
+    {
+        if (FirstField?.Split('[', ']') is ["then" or "else", string index, ..])
+        {
+            Index = int.Parse(index, CultureInfo.InvariantCulture);
+        }
     }
 
     /// <exception cref="ProblemException">The request has errors.</exception>

@@ -30,13 +30,14 @@ internal sealed class RequestValidator(RequestErrors errors, RequestedResources 
     internal void Validate(object request)
     {
         ValidateObject(request, "");
-
-        // An error in a list of operations, such as then[2].increment, also reports the index of the operation.
-        if (errors.FirstField?.Split('[', ']') is ["then" or "else", string index, ..])
-        {
-            errors.Index = int.Parse(index, CultureInfo.InvariantCulture);
-        }
+        errors.SetIndexFromFirstField();
     }
+
+    /// <summary>The error for a list that has too few or too many items.</summary>
+    internal static string DescribeLength(ItemCountAttribute limit, int count) =>
+        limit.MinimumLength == 0
+            ? $"must have at most {limit.MaximumLength} items, but has {count}."
+            : $"must have {limit.MinimumLength} to {limit.MaximumLength} items, but has {count}.";
 
     private void ValidateObject(object instance, string path)
     {
@@ -45,7 +46,6 @@ internal sealed class RequestValidator(RequestErrors errors, RequestedResources 
         {
             object? value = field.Get(instance);
             string fieldPath = Join(path, field.Name);
-            // The items of a list that is too long are not examined, which bounds the work.
             if (ValidateAttributes(field, value, fieldPath, context) && value is not null)
             {
                 ValidateContent(field, value, fieldPath);
@@ -158,10 +158,7 @@ internal sealed class RequestValidator(RequestErrors errors, RequestedResources 
         (attribute, value) switch
         {
             (RangeAttribute range, _) => $"must be an integer from {ToLong(range.Minimum)} to {ToLong(range.Maximum)}, but is {value}.",
-            (ItemCountAttribute { MinimumLength: 0 } length, ICollection items) =>
-                $"must have at most {length.MaximumLength} items, but has {items.Count}.",
-            (ItemCountAttribute length, ICollection items) =>
-                $"must have {length.MinimumLength} to {length.MaximumLength} items, but has {items.Count}.",
+            (ItemCountAttribute limit, ICollection items) => DescribeLength(limit, items.Count),
             _ => null,
         };
 
