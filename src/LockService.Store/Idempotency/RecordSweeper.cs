@@ -8,7 +8,7 @@ using LockService.ZooKeeper;
 namespace LockService.Store.Idempotency;
 
 /// <summary>
-/// Deletes idempotency records within a few seconds after their retention, never before it, and publishes the <see cref="RecordTotals"/>.
+/// Deletes idempotency records within seconds after their retention, never before it, and publishes the <see cref="RecordTotals"/>.
 /// It runs as one background loop on the elected instance.
 /// </summary>
 /// <remarks>
@@ -36,9 +36,10 @@ internal sealed class RecordSweeper(
 {
     private const int DeletesPerWrite = 500;
 
-    /// <summary>
-    /// The pause between sweeps grows by one <see cref="s_interval"/> for every this many records, which bounds the load of listing them.
-    /// </summary>
+    /// <summary>Listing fewer records than this costs ZooKeeper about 10 ms of CPU time at most.</summary>
+    private const int ManyRecords = 20_000;
+
+    /// <summary>The pause between sweeps has at least one <see cref="s_interval"/> for every this many records.</summary>
     private const int RecordsPerInterval = 400_000;
 
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(2);
@@ -53,6 +54,18 @@ internal sealed class RecordSweeper(
     /// taken over the sweeper role. Null before the first write and while a write's outcome is unknown.
     /// </summary>
     private int? _claim;
+
+    /// <summary>Returns the pause before the next sweep.</summary>
+    /// <remarks>
+    /// Under load every shard changes between two sweeps, so each sweep lists all records. At the shortest pause a record is listed 60
+    /// times, which takes a fifth of ZooKeeper's CPU time. A longer pause has a price too: a record outlives its retention by up to two
+    /// pauses, which lowers the request rate that the budget for records allows. Three intervals lower that rate by 6 %.
+    /// </remarks>
+    internal static TimeSpan PauseFor(int records)
+    {
+        int fewestIntervals = records < ManyRecords ? 1 : 3;
+        return s_interval * Math.Max(fewestIntervals, 1 + (records / RecordsPerInterval));
+    }
 
     /// <summary>Starts the loop, which sweeps whenever this instance is the elected one.</summary>
     internal void Start(Func<bool> isElected) =>
@@ -97,7 +110,7 @@ internal sealed class RecordSweeper(
 
     private async Task RunAsync(Func<bool> isElected, CancellationToken stop)
     {
-        await Task.Delay(s_interval * (1 + (_index.Count / RecordsPerInterval)), clock, stop);
+        await Task.Delay(PauseFor(_index.Count), clock, stop);
         if (isElected())
         {
             await SweepAsync(stop);

@@ -45,6 +45,20 @@ public sealed class RecordSweeperTests
             Assert.Equal(2, await IncrementAsync(instance, "k"));
         });
 
+    [Theory]
+    [InlineData(20_000)]
+    [InlineData(399_999)]
+    [InlineData(1_000_000)]
+    public void Under_load_a_record_is_listed_at_most_20_times_and_the_sustainable_rate_falls_by_less_than_a_tenth(int records)
+    {
+        TimeSpan pause = RecordSweeper.PauseFor(records);
+        TimeSpan longestLife = s_retention + (2 * pause);
+        TimeSpan longestLifeWhenIdle = s_retention + (2 * RecordSweeper.PauseFor(0));
+
+        Assert.InRange(s_retention / pause, 1, 20);
+        Assert.InRange(longestLifeWhenIdle / longestLife, 0.9, 1);
+    }
+
     [Fact]
     public Task Retention_of_a_waiting_request_starts_when_another_client_ends_its_wait() =>
         Scenario.RunAsync(async cluster =>
