@@ -15,7 +15,7 @@ namespace LockService.Recipes.Queues.Storage;
 /// When the message's TTL expires, in milliseconds of the <see cref="Store.Instances.SharedClock"/>; 0 for never.
 /// </param>
 /// <param name="Group">The digest of its group's id, see <see cref="GroupOf"/>; null if it has none.</param>
-internal readonly record struct MessageName(int Priority, long Number, long ExpiresAt, string? Group = null)
+internal readonly record struct MessageName(int Priority, long Number, long ExpiresAt, string? Group = null) : ISpanFormattable
 {
     /// <summary>The number of priorities. The highest, 9, is delivered first.</summary>
     internal const int Priorities = 10;
@@ -100,12 +100,17 @@ internal readonly record struct MessageName(int Priority, long Number, long Expi
     /// <summary>Whether the message's TTL has expired at <paramref name="now"/>, a time on the shared clock.</summary>
     internal bool HasExpired(long now) => ExpiresAt != 0 && ExpiresAt <= now;
 
-    public override string ToString()
+    public override string ToString() => $"{this}";
+
+    string IFormattable.ToString(string? format, IFormatProvider? formatProvider) => ToString();
+
+    /// <summary>Writes the name into an interpolated path or id, without an intermediate string.</summary>
+    bool ISpanFormattable.TryFormat(Span<char> destination, out int charsWritten, ReadOnlySpan<char> format, IFormatProvider? provider)
     {
         string expiry = ExpiresAt == 0 && Group is null ? "" : string.Create(CultureInfo.InvariantCulture, $"-{ExpiresAt}");
         string group = Group is null ? "" : $"-{Group}";
         string size = Kilobytes == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $"-{Kilobytes}k");
-        return string.Create(CultureInfo.InvariantCulture, $"{Nonce:x8}-{Priority}-{Number}{expiry}{group}{size}");
+        return destination.TryWrite(CultureInfo.InvariantCulture, $"{Nonce:x8}-{Priority}-{Number}{expiry}{group}{size}", out charsWritten);
     }
 
     private static long? ParseNumber(ReadOnlySpan<char> text) =>

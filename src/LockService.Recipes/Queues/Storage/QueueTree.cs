@@ -14,12 +14,14 @@ internal readonly record struct QueueTree(string Root, string Name, string Incar
 {
     internal const int IncarnationLength = 16;
 
+    private const string BacklogsName = "backlogs";
+
     private static readonly string[] s_folders = [.. Enum.GetNames<QueueFolder>().Select(name => name.ToLowerInvariant())];
 
     /// <summary>The znode that maps the queue's name to its incarnation. The queue exists as long as this znode does.</summary>
     internal string Pointer => $"{Pointers(Root)}/{ResourceName.ToNode(Name)}";
 
-    internal string Backlog => $"{Backlogs(Root)}/{Incarnation}";
+    internal string Backlog => $"{Root}/{BacklogsName}/{Incarnation}";
 
     /// <summary>
     /// The znode with the <see cref="TailRecord"/>. It is deleted together with the pointer, so a write that checks it fails once the queue
@@ -70,14 +72,14 @@ internal readonly record struct QueueTree(string Root, string Name, string Incar
     /// </summary>
     internal static bool IsSegment(string path)
     {
-        const string backlogs = "/backlogs/";
+        const string backlogs = $"/{BacklogsName}/";
         int incarnation = path.LastIndexOf(backlogs, StringComparison.Ordinal) + backlogs.Length;
         return incarnation >= backlogs.Length && path.AsSpan(incarnation).Count('/') == 2;
     }
 
     internal static string Pointers(string root) => $"{root}/queues";
 
-    internal static string Backlogs(string root) => $"{root}/backlogs";
+    internal static string Backlogs(string root) => $"{root}/{BacklogsName}";
 
     /// <summary>Parses the path of a delivery znode. The queue's name is not in the path and is left empty.</summary>
     internal static (QueueTree Tree, MessageName Name) OfDelivery(string root, string path)
@@ -111,7 +113,9 @@ internal readonly record struct QueueTree(string Root, string Name, string Incar
 
     internal string Segment(QueueFolder folder, SegmentName segment) => $"{Backlog}/{s_folders[(int)folder]}/{segment}";
 
-    internal string Node(QueueFolder folder, MessageName name) => $"{Backlog}/{s_folders[(int)folder]}/{name.Segment}/{name}";
+    /// <summary>The path of a message's znode in a folder. A delivery needs several of these, so it is formatted in one step.</summary>
+    internal string Node(QueueFolder folder, MessageName name) =>
+        $"{Root}/{BacklogsName}/{Incarnation}/{s_folders[(int)folder]}/{name.Segment}/{name}";
 
     internal string Message(MessageName name) => Node(QueueFolder.Messages, name);
 

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace LockService.Recipes.Queues.Storage;
 
 /// <summary>A range of message numbers of one priority that share a directory, which bounds the size of a listing.</summary>
-internal readonly record struct SegmentName(int Priority, long Index)
+internal readonly record struct SegmentName(int Priority, long Index) : ISpanFormattable
 {
     /// <summary>The number of message numbers in a segment.</summary>
     internal const int Size = 1_024;
@@ -21,5 +21,11 @@ internal readonly record struct SegmentName(int Priority, long Index)
             ? new SegmentName(parsed.Priority, parsed.Number)
             : null;
 
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Priority}-{Index}");
+    public override string ToString() => $"{this}";
+
+    string IFormattable.ToString(string? format, IFormatProvider? formatProvider) => ToString();
+
+    /// <summary>Writes the name into an interpolated path, without an intermediate string.</summary>
+    bool ISpanFormattable.TryFormat(Span<char> destination, out int charsWritten, ReadOnlySpan<char> format, IFormatProvider? provider) =>
+        destination.TryWrite(CultureInfo.InvariantCulture, $"{Priority}-{Index}", out charsWritten);
 }
