@@ -13,7 +13,8 @@ public interface IQueueMessageHandler<T>
     /// </summary>
     /// <param name="message">The message. It can arrive more than once, for example after a crash.</param>
     /// <param name="cancellationToken">
-    /// Cancelled when the message's lease is lost, or <see cref="ConsumerOptions.ShutdownTimeout"/> after the host began to stop.
+    /// Cancelled when the message's lease is lost, or <see cref="ConsumerOptions.ShutdownTimeout"/> after the host began to stop. Pass it
+    /// on, because a handler keeps its slot until it ends.
     /// </param>
     Task HandleAsync(QueueMessage<T> message, CancellationToken cancellationToken);
 }

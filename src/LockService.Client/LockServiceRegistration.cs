@@ -79,8 +79,9 @@ public static class LockServiceRegistration
 
     /// <summary>
     /// Adds a hosted service that consumes a queue as <see cref="QueueClient.ConsumeAsync{T}"/> does, with a new scope for each message. It
-    /// needs <c>AddLockService</c>. An outage never stops the host; a permanent error, such as a missing permission, does, and the host's
-    /// <c>Run</c> throws it. All consumers begin to stop at <see cref="IHostApplicationLifetime.ApplicationStopping"/>.
+    /// needs <c>AddLockService</c>. An outage never stops the host; a permanent error, such as a missing permission or stuck handlers in
+    /// all slots, does, and the host's <c>Run</c> throws it. All consumers begin to stop at
+    /// <see cref="IHostApplicationLifetime.ApplicationStopping"/>.
     /// </summary>
     /// <typeparam name="TBody">The type into which bodies are deserialized.</typeparam>
     /// <typeparam name="THandler">The handler. It is registered as a scoped service, unless it is registered already.</typeparam>

@@ -94,7 +94,8 @@ public class QueueClient
     /// <param name="queue">The queue's name.</param>
     /// <param name="handler">
     /// Processes one message, whose lease is extended meanwhile. Its token is cancelled when that lease is lost, or when
-    /// <see cref="SetQueueRequest.MaxHoldMs"/> or <see cref="ConsumerOptions.ShutdownTimeout"/> has elapsed. The message is then not acknowledged, even if the handler returns normally.
+    /// <see cref="SetQueueRequest.MaxHoldMs"/> or <see cref="ConsumerOptions.ShutdownTimeout"/> has elapsed. The message is then not
+    /// acknowledged, even if the handler returns normally. Pass the token on, because a handler keeps its slot until it ends.
     /// </param>
     /// <param name="options">The concurrency, the lease and the retry delay.</param>
     /// <param name="cancellationToken">
@@ -103,7 +104,8 @@ public class QueueClient
     /// </param>
     /// <exception cref="LockServiceException">The service rejected the request, for example for lack of a permission.</exception>
     /// <exception cref="InvalidOperationException">
-    /// A handler, or a function that it ran under a lease, returned work that had not run. That delivery counts as failed.
+    /// A handler, or a function that it ran under a lease, returned work that had not run. That delivery counts as failed. Or all slots
+    /// are held by handlers that still run 60 s after <see cref="SetQueueRequest.MaxHoldMs"/> cancelled them. Restart the process then.
     /// </exception>
     public virtual Task ConsumeAsync<T>(
         string queue,

@@ -53,6 +53,9 @@ internal sealed record Call(HttpMethod Method, string Path)
     /// <summary>Called whenever an attempt of a write begins to be sent. Until then, a cancelled call needs no withdrawal.</summary>
     internal Action? OnSending { get; init; }
 
+    /// <summary>Called whenever an attempt has failed and will be retried.</summary>
+    internal Action? OnRetry { get; init; }
+
     /// <summary>An additional header, such as <c>If-Match</c>.</summary>
     internal (string Name, string Value)? Header { get; init; }
 

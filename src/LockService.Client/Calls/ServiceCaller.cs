@@ -216,6 +216,7 @@ internal sealed partial class ServiceCaller : IDisposable
                 WarnOfRetry(reported.Problem!, DescribeRetries(call, retryTimeout));
             }
 
+            call.OnRetry?.Invoke();
             await DelayAfterAsync(reported, delay, cancellationToken).ConfigureAwait(false);
         }
 

@@ -62,6 +62,9 @@ internal sealed class Lease : IDisposable
     /// <summary>Whether the service has confirmed that the lease has ended.</summary>
     internal bool HasEnded { get; private set; }
 
+    /// <summary>Whether the service declined to extend this lease of a message because of the queue's <c>maxHoldMs</c>.</summary>
+    internal bool RanOutOfTime { get; set; }
+
     /// <summary>Whether work under the lease may continue.</summary>
     internal bool IsHeld
     {

@@ -17,6 +17,7 @@ namespace LockService.Client.Workers;
 /// <item>It cancels the other handlers, and returns each message when its handler has ended.</item>
 /// <item>It stops waiting. A handler that is still running keeps its message, so that no other consumer works beside it.</item>
 /// </list>
+/// <c>clients/conformance/README.md</c> specifies shared acks, lost leases, and handlers that run out of time.
 /// </remarks>
 internal sealed partial class QueueConsumer(
     LeaseService leases,
@@ -41,6 +42,11 @@ internal sealed partial class QueueConsumer(
     private static readonly Failure s_stopped = new("The consumer was stopped before its handler finished.", TimeSpan.Zero);
     private static readonly Failure s_unstarted = new("The consumer did not start its handler.", null, NackOutcome.Released);
 
+    private readonly RunningHandlers _handlers = new(Routing.ResourceOf(path), options.Concurrency, clock, logger);
+
+    /// <summary>The deliveries that have no slot, because an earlier handler of their message ran out of time and is still running.</summary>
+    private readonly WaitGroup _kept = new();
+
     /// <summary>The error that ends the consumer, because a handler's result was rejected.</summary>
     private ExceptionDispatchInfo? _rejection;
 
@@ -64,11 +70,21 @@ internal sealed partial class QueueConsumer(
         // Not disposed, because a handler can outlast this method.
         var slots = new SemaphoreSlim(options.Concurrency);
         var renewals = new Renewals(ExtendAsync, AckRequest.MaxLeases, clock, logger);
+        var acks = new AckBatcher(path, ack => SettleAsync(ack, cancellationToken), clock);
+        bool isStuck = false;
         try
         {
             while (!leases.StopConsumers.IsCancellationRequested)
             {
-                await slots.WaitAsync(cancellationToken).ConfigureAwait(false);
+                Task freeSlot = slots.WaitAsync(cancellationToken);
+                await Task.WhenAny(freeSlot, _handlers.AllStuck).ConfigureAwait(false);
+                if (_handlers.AllStuck.IsCompleted && !cancellationToken.IsCancellationRequested)
+                {
+                    isStuck = true;
+                    throw ReportStuck();
+                }
+
+                await freeSlot.ConfigureAwait(false);
                 int reserved = 1;
                 while (reserved < DequeueRequest.MaxMessages)
                 {
@@ -87,10 +103,16 @@ internal sealed partial class QueueConsumer(
                         .ConfigureAwait(false);
                     foreach ((MessageReply message, Lease lease) in deliveries)
                     {
-                        reserved--;
-                        leases.BeginHold(lease, () => Log.Lost(logger, message.MessageId, lease.Resource));
+                        leases.BeginHold(lease, () => LogLoss(message, lease));
                         renewals.Add(lease, options.Lease);
-                        _ = ProcessAsync(message, lease, renewals, slots, stopping, cancelHandlers.Token);
+                        if (_handlers.FindOutOfTime(message.MessageId) is { } earlierHandler)
+                        {
+                            _ = KeepAsync(message, lease, renewals, earlierHandler, cancellationToken);
+                            continue;
+                        }
+
+                        reserved--;
+                        _ = ProcessAsync(message, lease, renewals, acks, slots, stopping, cancelHandlers.Token);
                     }
                 }
                 catch (LockServiceException e) when (e.IsTransient)
@@ -114,18 +136,29 @@ internal sealed partial class QueueConsumer(
         {
             // A permanent error stops the consumer too.
             await stopping.CancelAsync().ConfigureAwait(false);
-            await WaitForMessagesAsync(slots, giveUp.Token).ConfigureAwait(false);
+            await WaitForMessagesAsync(slots, isStuck ? 0 : options.Concurrency, giveUp.Token).ConfigureAwait(false);
         }
 
         _rejection?.Throw();
     }
 
-    /// <summary>Waits for the running handlers and their acks, by taking every slot.</summary>
-    private async Task WaitForMessagesAsync(SemaphoreSlim slots, CancellationToken giveUp)
+    private InvalidOperationException ReportStuck()
+    {
+        var error = new InvalidOperationException(
+            $"The consumer of {Routing.ResourceOf(path)} has ended, because stuck handlers hold all its {options.Concurrency} slot(s). "
+                + "They ignored their cancellation at the queue's maxHoldMs. Restart the process."
+        );
+        Log.Ended(logger, error.Message);
+        return error;
+    }
+
+    /// <summary>Waits for the nacks of the kept deliveries, and for the running handlers and their acks, by taking their slots.</summary>
+    private async Task WaitForMessagesAsync(SemaphoreSlim slots, int count, CancellationToken giveUp)
     {
         try
         {
-            for (int i = 0; i < options.Concurrency; i++)
+            await _kept.WhenIdle().WaitAsync(giveUp).ConfigureAwait(false);
+            for (int i = 0; i < count; i++)
             {
                 await slots.WaitAsync(giveUp).ConfigureAwait(false);
             }
@@ -137,8 +170,9 @@ internal sealed partial class QueueConsumer(
     }
 
     /// <summary>
-    /// The response does not say when during the poll the messages were leased, so their leases are counted from the start of the request.
-    /// After a long poll, too little lease time may remain, so the leases are extended before any handler starts.
+    /// The response does not say when during the poll the messages were leased, so their leases are counted from the start of the last
+    /// attempt, which restarts them if it is a retry. After a long poll, too little lease time may remain, so the leases are extended before any
+    /// handler starts.
     /// </summary>
     private async Task<IReadOnlyList<(MessageReply Message, Lease Lease)>> DequeueAsync(
         int max,
@@ -153,17 +187,23 @@ internal sealed partial class QueueConsumer(
             LeaseMs = (long)options.Lease.TotalMilliseconds,
             Owner = owner,
         };
-        long countedFrom = clock.GetTimestamp();
-        IReadOnlyList<MessageReply> messages = await PollAsync(Call.Post($"{path}/dequeue", request, s_pollTime), cancellationToken)
-            .ConfigureAwait(false);
+        CallResult? polled = await PollAsync(Call.Post($"{path}/dequeue", request, s_pollTime), cancellationToken).ConfigureAwait(false);
+        if (polled is null)
+        {
+            return [];
+        }
+
+        long countedFrom = polled.SentAt;
+        IReadOnlyList<MessageReply> messages = polled.Read<DequeueReply>().Messages;
         if (messages.Count > 0 && clock.GetElapsedTime(countedFrom) > options.Lease / 10)
         {
             string[] ids = [.. messages.Select(message => message.LeaseId)];
             CallResult result = await leases.Calls.SendAsync(Extend(ids), giveUp).ConfigureAwait(false);
-            if (result.IsTransient)
+            string[] unstarted = result.IsTransient ? ids : [.. OutOfTimeIn(result)];
+            if (unstarted.Length > 0)
             {
-                // Otherwise the messages would wait for their leases to expire, which counts as a failed delivery.
-                await leases.Calls.SendAsync(Nack(ids, s_unstarted), giveUp).ConfigureAwait(false);
+                // Otherwise the messages would wait for their leases to expire.
+                await leases.Calls.SendAsync(Nack(unstarted, s_unstarted), giveUp).ConfigureAwait(false);
             }
 
             Dictionary<string, TimeSpan?> extended = ExtendedBy(result, ids);
@@ -183,24 +223,22 @@ internal sealed partial class QueueConsumer(
     /// Cancellation races with delivery: the service may already have leased messages, which would stay invisible until their leases
     /// expire. A retry with the same idempotency key and no wait returns them, and they are released before the consumer stops.
     /// </summary>
-    private async Task<IReadOnlyList<MessageReply>> PollAsync(Call call, CancellationToken cancellationToken)
+    private async Task<CallResult?> PollAsync(Call call, CancellationToken cancellationToken)
     {
         bool wasSent = false;
         call = call with { OnSending = () => wasSent = true };
         try
         {
-            CallResult result = await leases.Calls.SendUntilCancelledAsync(call, cancellationToken).ConfigureAwait(false);
-            return result.Read<DequeueReply>().Messages;
+            return await leases.Calls.SendUntilCancelledAsync(call, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (MayHaveBeenInterrupted(e))
         {
             if (!wasSent)
             {
-                return [];
+                return null;
             }
 
-            CallResult? applied = await leases.Calls.TryWithdrawAsync(call).ConfigureAwait(false);
-            return applied?.Read<DequeueReply>().Messages ?? [];
+            return await leases.Calls.TryWithdrawAsync(call).ConfigureAwait(false);
         }
     }
 
@@ -213,6 +251,7 @@ internal sealed partial class QueueConsumer(
         MessageReply message,
         Lease lease,
         Renewals renewals,
+        AckBatcher acks,
         SemaphoreSlim slots,
         CancellationTokenSource consumer,
         CancellationToken cancelHandler
@@ -220,7 +259,7 @@ internal sealed partial class QueueConsumer(
     {
         CancellationToken stopping = consumer.Token;
         using IDisposable processing = leases.Handlers.Enter();
-        leases.Messages[lease.Id] = new HeldLease(lease, Forget);
+        leases.Messages[lease.Id] = new HeldLease(lease, () => Forget(lease, renewals));
         try
         {
             using Activity? span = ClientTelemetry.Start("process", path, ActivityKind.Consumer, message.Traceparent);
@@ -233,7 +272,15 @@ internal sealed partial class QueueConsumer(
             Failure? failure = s_unstarted;
             if (mayStart)
             {
-                failure = await RunHandlerAsync(message, lease, consumer, cancelHandler).ConfigureAwait(false);
+                _handlers.Add(lease.Id, message.MessageId);
+                try
+                {
+                    failure = await RunHandlerAsync(message, lease, consumer, cancelHandler).ConfigureAwait(false);
+                }
+                finally
+                {
+                    _handlers.Remove(lease.Id);
+                }
             }
 
             if (failure is { Outcome: not NackOutcome.Released })
@@ -246,40 +293,103 @@ internal sealed partial class QueueConsumer(
                 return;
             }
 
-            // The hold ends here. A renewal that crosses the ack finds the lease gone, and that must not be counted as a loss.
-            lease.Dispose();
-            Call call = failure is null ? Ack(message) : Nack([message.LeaseId], failure);
-            await SettleAsync(call, lease, stopping).ConfigureAwait(false);
+            // A cancelled handler may have left work running. After a nack, the group's next message would overlap that work at once.
+            if (mayStart && !lease.IsHeld && !lease.IsGivenUp)
+            {
+                return;
+            }
+
+            await EndLeaseAsync(lease, () => failure is null ? acks.AckAsync(lease.Id) : NackAsync(lease, failure, stopping))
+                .ConfigureAwait(false);
         }
         catch (Exception e)
         {
-            Log.NotSettled(logger, message.MessageId, e is OperationCanceledException ? "the service did not respond in time." : e.Message);
+            LogNotSettled(message, e);
         }
         finally
         {
-            Forget();
+            Forget(lease, renewals);
             slots.Release();
-        }
-
-        void Forget()
-        {
-            leases.Messages.TryRemove(lease.Id, out _);
-            renewals.Remove(lease);
-            lease.Dispose();
         }
     }
 
-    private async Task SettleAsync(Call ackOrNack, Lease lease, CancellationToken stopping)
+    /// <summary>
+    /// Holds a redelivery until the message's earlier handler has ended or the consumer stops, and then releases it. Releasing it at once
+    /// would only bring it back. If its lease is lost first, the delivery counts, so that the message eventually becomes a dead letter.
+    /// </summary>
+    private async Task KeepAsync(MessageReply message, Lease lease, Renewals renewals, Task earlierHandler, CancellationToken stopping)
+    {
+        using IDisposable keeping = _kept.Add();
+        leases.Messages[lease.Id] = new HeldLease(lease, () => Forget(lease, renewals));
+        try
+        {
+            using var end = CancellationTokenSource.CreateLinkedTokenSource(lease.Lost, stopping);
+            await earlierHandler
+                .WaitAsync(end.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+            if (lease.IsHeld)
+            {
+                await EndLeaseAsync(lease, () => NackAsync(lease, s_unstarted, stopping)).ConfigureAwait(false);
+            }
+        }
+        catch (Exception e)
+        {
+            LogNotSettled(message, e);
+        }
+        finally
+        {
+            Forget(lease, renewals);
+        }
+    }
+
+    private void Forget(Lease lease, Renewals renewals)
+    {
+        leases.Messages.TryRemove(lease.Id, out _);
+        renewals.Remove(lease);
+        lease.Dispose();
+    }
+
+    /// <param name="lease">The message's lease, which is still extended meanwhile.</param>
+    /// <param name="ackOrNack">Returns false if the service reports the lease as lost.</param>
+    private async Task EndLeaseAsync(Lease lease, Func<Task<bool>> ackOrNack)
     {
         using IDisposable settling = leases.Cleanup.Add();
-        using var limit = new CancellationTokenSource(Timeout.InfiniteTimeSpan, clock);
-        using CancellationTokenRegistration onStop = stopping.Register(() => limit.CancelAfter(s_maxRetryTimeWhenStopping));
-        CallResult result = await leases.Calls.SendAsync(ackOrNack, limit.Token).ConfigureAwait(false);
-        if (!result.SucceededUnless(ErrorCodes.LeaseLost))
+
+        // The hold ends here. A renewal that crosses the ack finds the lease gone, and that must not be counted as a loss.
+        lease.Dispose();
+        if (!await ackOrNack().ConfigureAwait(false))
         {
             lease.LogLossOnce();
         }
     }
+
+    private async Task<bool> NackAsync(Lease lease, Failure failure, CancellationToken stopping)
+    {
+        CallResult result = await SettleAsync(Nack([lease.Id], failure), stopping).ConfigureAwait(false);
+        return result.SucceededUnless(ErrorCodes.LeaseLost);
+    }
+
+    private async Task<CallResult> SettleAsync(Call ackOrNack, CancellationToken stopping)
+    {
+        using var limit = new CancellationTokenSource(Timeout.InfiniteTimeSpan, clock);
+        using CancellationTokenRegistration onStop = stopping.Register(() => limit.CancelAfter(s_maxRetryTimeWhenStopping));
+        return await leases.Calls.SendAsync(ackOrNack, limit.Token).ConfigureAwait(false);
+    }
+
+    private void LogLoss(MessageReply message, Lease lease)
+    {
+        if (lease.RanOutOfTime)
+        {
+            Log.OutOfTime(logger, message.MessageId, lease.Resource);
+        }
+        else
+        {
+            Log.Lost(logger, message.MessageId, lease.Resource);
+        }
+    }
+
+    private void LogNotSettled(MessageReply message, Exception e) =>
+        Log.NotSettled(logger, message.MessageId, e is OperationCanceledException ? "the service did not respond in time." : e.Message);
 
     /// <summary>Whether the handler has acknowledged its message in a transaction.</summary>
     private bool IsAcknowledged(Lease lease) => !leases.Messages.ContainsKey(lease.Id);
@@ -332,7 +442,7 @@ internal sealed partial class QueueConsumer(
         catch (OperationCanceledException) when (!lease.IsHeld)
         {
             // The handler stopped as requested, and the lease has logged its loss.
-            return s_lost with { Delay = options.RetryDelay };
+            return s_lost;
         }
         catch (Exception e)
         {
@@ -342,10 +452,8 @@ internal sealed partial class QueueConsumer(
 
         // A handler may react to its cancelled token by returning early. The service would still accept an ack during the lease's
         // margin, and the unfinished message would be lost.
-        return IsAcknowledged(lease) || lease.IsHeld ? null : s_lost with { Delay = options.RetryDelay };
+        return IsAcknowledged(lease) || lease.IsHeld ? null : s_lost;
     }
-
-    private Call Ack(MessageReply message) => Call.EndLease($"{path}/ack", new AckRequest { LeaseIds = [message.LeaseId] });
 
     private Call Nack(string[] ids, Failure failure)
     {
@@ -362,6 +470,16 @@ internal sealed partial class QueueConsumer(
     private async Task<IReadOnlyDictionary<string, TimeSpan?>> ExtendAsync(string[] ids, long resendAt, CancellationToken cancellationToken)
     {
         CallResult result = await leases.Calls.Transport.SendRenewalAsync(Extend(ids), resendAt, cancellationToken).ConfigureAwait(false);
+        foreach (string id in OutOfTimeIn(result))
+        {
+            // A lease that was already lost keeps its first cause.
+            if (leases.Messages.TryGetValue(id, out HeldLease? held) && held.Lease.IsHeld)
+            {
+                held.Lease.RanOutOfTime = true;
+                _handlers.MarkOutOfTime(id);
+            }
+        }
+
         return ExtendedBy(result, ids);
     }
 
@@ -376,6 +494,9 @@ internal sealed partial class QueueConsumer(
         IReadOnlyList<string> lost = result.SucceededUnless(ErrorCodes.LeaseLost) ? result.Read<ExtendReply>().Lost : ids;
         return ids.Except(lost).ToDictionary(id => id, _ => (TimeSpan?)options.Lease);
     }
+
+    private static IReadOnlyList<string> OutOfTimeIn(CallResult extension) =>
+        (extension.Problem is null ? extension.Read<ExtendReply>().OutOfTime : extension.Problem.OutOfTime) ?? [];
 
     /// <summary>Why a message is returned to the queue.</summary>
     /// <param name="Reason">The text for the message's delivery history.</param>
@@ -416,5 +537,15 @@ internal sealed partial class QueueConsumer(
 
         [LoggerMessage(8, LogLevel.Warning, "Lost the lease on message {Id} of {Resource}, so it may be delivered again.")]
         internal static partial void Lost(ILogger logger, string id, string? resource);
+
+        [LoggerMessage(
+            9,
+            LogLevel.Warning,
+            "Lost the lease on message {Id} of {Resource}: the delivery ran out of time (the queue's maxHoldMs)."
+        )]
+        internal static partial void OutOfTime(ILogger logger, string id, string? resource);
+
+        [LoggerMessage(10, LogLevel.Error, "{Reason}")]
+        internal static partial void Ended(ILogger logger, string reason);
     }
 }

@@ -187,7 +187,8 @@ public sealed class DisposalTests(ServiceFixture service) : IClassFixture<Servic
                 return FakeService.HangAsync(cancellationToken);
             }
 
-            return Task.FromResult(new HttpResponseMessage { Content = new StringContent("""{"messages":[{"leaseId":"id","body":1}]}""") });
+            const string Reply = """{"messages":[{"messageId":"m","leaseId":"id","body":1}]}""";
+            return Task.FromResult(new HttpResponseMessage { Content = new StringContent(Reply) });
         };
         var client = new FakeTimeClient(new LockServiceOptions { Handler = down });
         using var stop = new CancellationTokenSource();

@@ -232,7 +232,7 @@ public sealed class QueueConsumerTests(ServiceFixture service) : IClassFixture<S
     }
 
     [Fact]
-    public async Task Handler_that_returns_early_because_its_lease_was_lost_does_not_acknowledge()
+    public async Task Handler_that_returns_early_because_its_lease_was_lost_sends_neither_ack_nor_nack()
     {
         using var requests = new Interceptor();
         await using LockServiceClient client = service.NewClient(requests);
@@ -246,13 +246,15 @@ public sealed class QueueConsumerTests(ServiceFixture service) : IClassFixture<S
                 requests.RejectsExtensions = true;
                 await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, lost)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                requests.RejectsExtensions = false;
+                await _stop.CancelAsync();
             },
             new ConsumerOptions { Lease = TimeSpan.FromSeconds(6) },
             _stop.Token
         );
 
-        await StopWhenAsync(consuming, queue => queue.Delayed == 1);
+        await Eventually.CompletesAsync("the consumer stops", consuming);
+        Assert.Empty(requests.Nacks);
+        Assert.True(await client.Queues.GetAsync(_queue) is { Leased: 1 } or { Delayed: 1 });
     }
 
     [Fact]
