@@ -19,12 +19,20 @@ public sealed class ClientTests(GeneratedClients clients) : IClassFixture<Genera
         counted to 5
         received a.png
         acknowledged 1
+        the transaction succeeded
+        redriven 0
+        purged 1
 
         """;
 
     [Fact]
     [Trait("Category", "Long")]
     public async Task NSwag_client_works() => Assert.Equal(ExpectedOutput, await clients.UseAsync(GeneratedClients.GenerateNSwagAsync()));
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task NSwag_client_with_System_Text_Json_works() =>
+        Assert.Equal(ExpectedOutput, await clients.UseAsync(GeneratedClients.GenerateNSwagSystemTextJsonAsync()));
 
     [Fact]
     [Trait("Category", "Long")]

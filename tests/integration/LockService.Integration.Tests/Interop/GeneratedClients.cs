@@ -50,18 +50,24 @@ public sealed class GeneratedClients : IAsyncLifetime
         await Tool.RunAsync("node", "Postman/program.js", _service.Address.ToString().TrimEnd('/'), s_contract);
     }
 
-    internal static async Task<string[]> GenerateNSwagAsync()
+    internal static Task<string[]> GenerateNSwagAsync() => GenerateNSwagAsync("NSwag", []);
+
+    internal static Task<string[]> GenerateNSwagSystemTextJsonAsync() =>
+        GenerateNSwagAsync("NSwagSystemTextJson", ["/jsonLibrary:SystemTextJson", "/jsonLibraryVersion:10.0"]);
+
+    private static async Task<string[]> GenerateNSwagAsync(string folder, string[] options)
     {
-        await Tool.RunDotnetToolAsync(
+        await Tool.RunDotnetToolAsync([
             "nswag",
             "openapi2csclient",
             $"/input:{s_contract}",
-            "/output:NSwag/Client.cs",
+            $"/output:{folder}/Client.cs",
             "/namespace:NSwagClient",
             "/generateOptionalParameters:true",
-            $"/classname:{Name}"
-        );
-        return await CompileAsync("NSwag");
+            $"/classname:{Name}",
+            .. options,
+        ]);
+        return await CompileAsync(folder);
     }
 
     internal static async Task<string[]> GenerateKiotaAsync()

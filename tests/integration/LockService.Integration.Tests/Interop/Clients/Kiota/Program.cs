@@ -47,6 +47,18 @@ Console.WriteLine($"received {((UntypedString)((UntypedObject)message.Body!).Get
 AckReply acknowledged = (await service.V1.Queues[name].Ack.PostAsync(new AckRequest { LeaseIds = [message.LeaseId!] }))!;
 Console.WriteLine($"acknowledged {acknowledged.Acked}");
 
+// The service rejects null for if, messageIds and asOf, so the client must leave out these fields when they are not set.
+var enqueue = new TransactionOperationRequest
+{
+    Enqueue = new EnqueueOperation { Queue = name, Body = body },
+};
+TransactionReply transaction = (await service.V1.Transactions.PostAsync(new TransactionRequest { Then = [enqueue] }))!;
+Console.WriteLine(transaction.Succeeded == true ? "the transaction succeeded" : "the transaction failed");
+RedriveReply redriven = (await service.V1.Queues[name].Redrive.PostAsync(new RedriveRequest()))!;
+Console.WriteLine($"redriven {redriven.Redriven}");
+PurgeReply purged = (await service.V1.Queues[name].Purge.PostAsync(new PurgeRequest { State = PurgedState.Ready }))!;
+Console.WriteLine($"purged {purged.Purged}");
+
 static async Task PrintRejectionAsync(Func<Task> call)
 {
     try

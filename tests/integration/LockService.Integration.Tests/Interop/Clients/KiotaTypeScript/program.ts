@@ -42,6 +42,12 @@ console.log(`received ${file.getValue()}`);
 const acknowledged = await queue.ack.post({ leaseIds: [message?.leaseId ?? ""] });
 console.log(`acknowledged ${acknowledged?.acked}`);
 
+// The service rejects null for if, messageIds and asOf, so the client must leave out these fields when they are not set.
+const transaction = await service.transactions.post({ then: [{ enqueue: { queue: name, body: createUntypedString("b.png") } }] });
+console.log(transaction?.succeeded ? "the transaction succeeded" : "the transaction failed");
+console.log(`redriven ${(await queue.redrive.post({}))?.redriven}`);
+console.log(`purged ${(await queue.purge.post({ state: "ready" }))?.purged}`);
+
 function printRejection(problem: LockHeldProblem | LeaseLostProblem | RateLimitedProblem) {
   switch (problem.code) {
     case "lock-held":

@@ -1,4 +1,4 @@
-using Newtonsoft.Json.Linq;
+using System.Text.Json.Nodes;
 using NSwagClient;
 
 string name = args[1];
@@ -38,13 +38,27 @@ Console.WriteLine($"counted to {counter.Value}");
 await service.EnqueueMessagesAsync(name, idempotency_Key: NewKey(), body: new EnqueueRequest { Body = new { file = "a.png" } });
 DequeueReply dequeued = await service.DequeueMessagesAsync(name, idempotency_Key: NewKey(), body: new DequeueRequest());
 MessageReply message = dequeued.Messages.Single();
-Console.WriteLine($"received {((JObject)message.Body)["file"]}");
+
+// The body is a JObject or a JsonElement, depending on the JSON library. Both print as JSON.
+Console.WriteLine($"received {JsonNode.Parse(message.Body.ToString()!)!["file"]}");
 AckReply acknowledged = await service.AckMessagesAsync(
     name,
     idempotency_Key: NewKey(),
     body: new AckRequest { LeaseIds = [message.LeaseId] }
 );
 Console.WriteLine($"acknowledged {acknowledged.Acked}");
+
+// The service rejects null for if, messageIds and asOf, so the client must leave out these fields when they are not set.
+var enqueue = new TransactionOperationRequest
+{
+    Enqueue = new EnqueueOperation { Queue = name, Body = 1 },
+};
+TransactionReply transaction = await service.RunTransactionAsync(body: new TransactionRequest { Then = [enqueue] });
+Console.WriteLine(transaction.Succeeded ? "the transaction succeeded" : "the transaction failed");
+RedriveReply redriven = await service.RedriveMessagesAsync(name, body: new RedriveRequest());
+Console.WriteLine($"redriven {redriven.Redriven}");
+PurgeReply purged = await service.PurgeMessagesAsync(name, body: new PurgeRequest { State = PurgedState.Ready });
+Console.WriteLine($"purged {purged.Purged}");
 
 static string NewKey() => Guid.NewGuid().ToString();
 

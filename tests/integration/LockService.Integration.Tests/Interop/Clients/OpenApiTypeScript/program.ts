@@ -46,6 +46,14 @@ console.log(`received ${(message.body as { file: string }).file}`);
 const acknowledged = await unwrap(service.POST("/v1/queues/{name}/ack", { params, body: { leaseIds: [message.leaseId] } }));
 console.log(`acknowledged ${acknowledged.acked}`);
 
+// The service rejects null for if, messageIds and asOf, so the client must leave out these fields when they are not set.
+const transaction = await unwrap(service.POST("/v1/transactions", { body: { then: [{ enqueue: { queue: name, body: 1 } }] } }));
+console.log(transaction.succeeded ? "the transaction succeeded" : "the transaction failed");
+const redriven = await unwrap(service.POST("/v1/queues/{name}/redrive", { params, body: {} }));
+console.log(`redriven ${redriven.redriven}`);
+const purged = await unwrap(service.POST("/v1/queues/{name}/purge", { params, body: { state: "ready" } }));
+console.log(`purged ${purged.purged}`);
+
 /** Returns the response body, or throws the problem details of an error response. */
 async function unwrap<T>(call: Promise<{ data?: T; error?: unknown }>): Promise<T> {
   const { data, error } = await call;

@@ -34,6 +34,14 @@ assert.equal((await call("locks/:name/renew", leaseId)).status, 200);
 assert.equal((await call("locks/:name/release", leaseId)).status, 204);
 assert.equal((await call("queues/:name/enqueue")).status, 201);
 
+// A purge, a redrive and a transaction also work without the fields that narrow them.
+for (const path of ["queues/:name/purge", "queues/:name/redrive", "transactions"]) {
+  const item = JSON.parse(JSON.stringify(requestsOf(withKeys).find((item) => pathOf(item) === `v1/${path}`)));
+  const example = JSON.parse(item.request.body.raw);
+  item.request.body.raw = JSON.stringify({ ...example, asOf: undefined, messageIds: undefined, if: undefined });
+  assert.equal((await send(withKeys, item)).status, 200, path);
+}
+
 // Every request is valid, although an earlier one may have deleted its resource or ended its lease. Event streams never end.
 const collection = await convert(false);
 const leases = { leases: leaseId };
