@@ -1,4 +1,3 @@
-using System.Text;
 using LockService.Recipes.Leases;
 using LockService.Recipes.Preview.Groups;
 using LockService.Recipes.Preview.Once;
@@ -19,15 +18,19 @@ namespace LockService.Recipes.Tests;
 /// <summary>Counts the round trips that a holder's request takes while other writes form a backlog in the <see cref="CommitPipelines"/>.</summary>
 public sealed class WriteIsolationTests
 {
-    private const int BacklogBatches = 60;
+    private const int BacklogBatches = 100;
+
+    /// <summary>Two writes of this many operations, or of this many bytes, do not fit into one batch.</summary>
+    private const int ManyOperations = (WriteQueue.LargeBatchOperations / 2) + 1;
+    private const int ManyBytes = 300_000;
 
     private static readonly TimeSpan s_roundTrip = TimeSpan.FromMilliseconds(45);
     private static readonly Deadline s_unlimited = new(long.MaxValue);
 
     /// <summary>The slowest is the remote handover: a write from a stale cache, a read, a write, the waiter's read and a renewal.</summary>
     [Theory]
-    [InlineData(CommitPipeline.MaxBatchOperations, 0)]
-    [InlineData(1, 300_000)]
+    [InlineData(ManyOperations, 0)]
+    [InlineData(1, ManyBytes)]
     public Task No_call_of_a_holder_waits_behind_a_backlog_of_operations_or_bytes(int operations, int bytes) =>
         Scenario.RunAsync(async cluster =>
         {
@@ -51,30 +54,57 @@ public sealed class WriteIsolationTests
         });
 
     [Fact]
-    public Task Published_value_full_ack_and_large_enqueue_stay_behind_the_backlog() =>
+    public Task Full_ack_overtakes_a_backlog_of_new_work_and_a_large_enqueue_does_not() =>
         Scenario.RunAsync(async cluster =>
         {
             CoordinationInstance instance = (await StartAsync(cluster, count: 1))[0];
-            string loader = Assert.IsType<OnceResult.Loader>(await instance.Once.GetAsync("o", s_try, default)).Grant.LeaseId;
-            byte[] value = Encoding.UTF8.GetBytes($"\"{new string('x', 50_000)}\"");
             string[] deliveries = await LeaseMessagesAsync(instance, "q", 90);
-            Task backlog = FormBacklogAsync(instance, CommitPipeline.MaxBatchOperations, bytes: 0, batches: 20);
+            Task backlog = FormBacklogAsync(instance, operations: 1, ManyBytes, batches: 45);
+
+            Task<int> ack = CountRoundTripsAsync(cluster, RequestClass.Ack, () => instance.Queues.AckAsync("q", deliveries, default));
+            Task<int> enqueue = CountRoundTripsAsync(cluster, RequestClass.NewWork, () => EnqueueAsync(instance, "q", 100));
+
+            Assert.InRange(await ack, 1, 2);
+            Assert.InRange(await enqueue, 15, 20);
+            await backlog;
+        });
+
+    /// <summary>The small writes alone would keep every pipeline busy.</summary>
+    [Theory]
+    [InlineData(RequestClass.Holder, 64, 40)]
+    [InlineData(RequestClass.Extension, 16, 300)]
+    public Task Large_writes_and_new_work_do_not_starve_beside_a_flood_of_higher_rank(RequestClass flood, int clients, int operations) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = (await StartAsync(cluster, count: 1))[0];
+            bool isFlooding = true;
+            Task flooders = Task.WhenAll(Enumerable.Range(0, clients).Select(_ => FloodAsync()));
+            await cluster.PassAsync(2 * s_roundTrip);
 
             int[] roundTrips = await Task.WhenAll(
-                CountRoundTripsAsync(cluster, RequestClass.Holder, () =>
-                    instance.Once.PublishAsync("o", loader, value, s_try.Ttl, null, default)
-                ),
-                CountRoundTripsAsync(cluster, RequestClass.Ack, () => instance.Queues.AckAsync("q", deliveries, default)),
-                CountRoundTripsAsync(cluster, RequestClass.NewWork, () => EnqueueAsync(instance, "q", 30))
+                CountRoundTripsAsync(cluster, RequestClass.NewWork, () => FormBacklogAsync(instance, 1_200, bytes: 0, batches: 1)),
+                CountRoundTripsAsync(cluster, RequestClass.NewWork, () => FormBacklogAsync(instance, 1, bytes: 512 * 1024, batches: 1)),
+                CountRoundTripsAsync(cluster, RequestClass.Ack, () => FormBacklogAsync(instance, 300, bytes: 0, batches: 1)),
+                CountRoundTripsAsync(cluster, RequestClass.NewWork, () => FormBacklogAsync(instance, 1, bytes: 0, batches: 1))
             );
 
-            Assert.All(roundTrips, taken => Assert.InRange(taken, 15, 25));
-            await backlog;
+            Assert.All(roundTrips, taken => Assert.InRange(taken, 1, 3));
+            isFlooding = false;
+            await flooders;
+
+            async Task FloodAsync()
+            {
+                RequestContext.Current = new("flooder") { Class = flood };
+                while (isFlooding)
+                {
+                    await FormBacklogAsync(instance, operations, bytes: 0, batches: 1);
+                }
+            }
         });
 
     /// <summary>Each of the 4,000 leases is a small write of a holder. In one pipeline, they would take 10 round trips.</summary>
     [Fact]
-    public Task Renewal_extension_and_handover_wait_for_half_of_the_writes_of_large_batch_renewals() =>
+    public Task Renewal_extension_and_handover_wait_for_a_quarter_of_the_writes_of_large_batch_renewals() =>
         Scenario.RunAsync(async cluster =>
         {
             CoordinationInstance instance = (await StartAsync(cluster, count: 1))[0];
@@ -91,7 +121,7 @@ public sealed class WriteIsolationTests
                 CountRoundTripsAsync(cluster, RequestClass.Extension, () => instance.Queues.ExtendAsync("q", deliveries, null, default))
             );
 
-            Assert.All(roundTrips, taken => Assert.InRange(taken, 1, 7));
+            Assert.All(roundTrips, taken => Assert.InRange(taken, 1, 4));
             await backlog;
         });
 
@@ -101,7 +131,7 @@ public sealed class WriteIsolationTests
         {
             CoordinationInstance[] instances = await StartAsync(cluster, count: 2);
             string lease = await AcquireAsync(instances[0], "l");
-            Task backlog = FormBacklogAsync(instances[0], CommitPipeline.MaxBatchOperations, bytes: 0);
+            Task backlog = FormBacklogAsync(instances[0], operations: 1, ManyBytes);
             using (Turn other = instances[1].Get<TurnTaking>().Begin("/lockservice/locks/l"))
             {
                 other.OnConflict(isUrgent: true);
@@ -123,7 +153,7 @@ public sealed class WriteIsolationTests
             await IncrementAsync();
             AcquireOptions dead = s_try with { Ttl = 20 * s_roundTrip };
             await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", dead, default));
-            Task backlog = FormBacklogAsync(instance, CommitPipeline.MaxBatchOperations, bytes: 0);
+            Task backlog = FormBacklogAsync(instance, operations: 1, ManyBytes);
 
             Task<int> waiter = CountRoundTripsAsync(cluster, RequestClass.NewWork, () =>
                 TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", s_wait, default))
@@ -248,11 +278,11 @@ public sealed class WriteIsolationTests
         await cluster.PassAsync(TimeSpan.FromSeconds(3));
 
         // A pipeline's first write creates its sequence znode, and the first large write measures the limit on a request.
-        await Task.WhenAll(instances.Select(instance => FormBacklogAsync(instance, operations: 1, bytes: 300_000, batches: 4)));
+        await Task.WhenAll(instances.Select(instance => FormBacklogAsync(instance, operations: 1, ManyBytes, batches: 4)));
         return instances;
     }
 
-    /// <summary>Submits writes that wait for as long as it takes. Each fills a batch if it has 400 operations, or over 256 KiB.</summary>
+    /// <summary>Submits writes that wait for as long as it takes.</summary>
     private static Task<CommitResult[]> FormBacklogAsync(
         CoordinationInstance instance,
         int operations,

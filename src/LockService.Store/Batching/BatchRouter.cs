@@ -21,13 +21,12 @@ internal sealed class BatchRouter
     private readonly int[] _outstanding = new int[Batchers];
 
     /// <summary>Chooses the batcher for a request, which counts as outstanding until the result is disposed.</summary>
-    /// <param name="underLoad">The batcher that the request joins if it gets no idle one.</param>
-    internal Route Choose(int underLoad = 0)
+    internal Route Choose()
     {
         lock (_gate)
         {
             int idle = Array.IndexOf(_outstanding, 0);
-            int index = idle >= 0 && _outstanding.Sum() < HeavyLoad ? idle : underLoad;
+            int index = idle >= 0 && _outstanding.Sum() < HeavyLoad ? idle : 0;
             _outstanding[index]++;
             return new Route(this, index);
         }

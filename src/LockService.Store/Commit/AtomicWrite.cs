@@ -13,7 +13,7 @@ namespace LockService.Store.Commit;
 internal sealed class AtomicWrite(string resource, string? account)
 {
     /// <summary>An allowance for the encoded size of an operation's header, ACL and length fields.</summary>
-    private const int OverheadBytes = 64;
+    internal const int OverheadBytes = 64;
 
     /// <summary>
     /// The minimum size that the quotas assume for the data that a <c>setData</c> replaces. An update of up to this size therefore never
@@ -21,14 +21,8 @@ internal sealed class AtomicWrite(string resource, string? account)
     /// </summary>
     internal const int AssumedPreviousBytes = 256;
 
-    /// <summary>Enough for a release that grants a dozen shared leases.</summary>
-    private const int MaxHolderOperations = 100;
-
-    /// <summary>Enough for about three messages.</summary>
-    private const int MaxUrgentAckOperations = 8;
-
-    /// <summary>Enough for an acquire, an expiry with its handover, or about ten messages.</summary>
-    private const int MaxSmallOperations = 25;
+    /// <summary>Enough for a release that grants a dozen shared leases, or for the ack of about 20 messages.</summary>
+    private const int MaxSmallOperations = 64;
 
     private const int MaxSmallBytes = 32 * 1024;
 
@@ -54,22 +48,16 @@ internal sealed class AtomicWrite(string resource, string? account)
     /// <summary>The class of the request that the write serves.</summary>
     internal RequestClass Class { get; init; } = RequestContext.Current.Class;
 
-    /// <summary>Whether this is a holder's write that overtakes any backlog (<see cref="CommitPipelines"/>).</summary>
-    /// <remarks>
-    /// The writes that overtake must not form a long backlog themselves. Admission bounds the lease ids of a client's extensions, but not
-    /// those of its acks, nor the bytes of its published values.
-    /// </remarks>
-    internal bool IsUrgent =>
-        Class switch
+    /// <summary>The write's position in a backlog.</summary>
+    /// <remarks>An extension is as urgent as a renewal, and cannot form a long backlog, because admission bounds its lease ids.</remarks>
+    internal WriteRank Rank =>
+        (Class, IsLarge: _operations.Count > MaxSmallOperations || Bytes > MaxSmallBytes) switch
         {
-            RequestClass.Extension => true,
-            RequestClass.Holder => _operations.Count <= MaxHolderOperations && Bytes <= MaxSmallBytes,
-            RequestClass.Ack => _operations.Count <= MaxUrgentAckOperations && Bytes <= MaxSmallBytes,
-            _ => false,
+            (RequestClass.NewWork, IsLarge: true) => WriteRank.Large,
+            (RequestClass.NewWork, _) => WriteRank.Small,
+            (RequestClass.Holder or RequestClass.Ack, IsLarge: true) => WriteRank.LargeOfHolder,
+            _ => WriteRank.SmallOfHolder,
         };
-
-    /// <summary>Whether the write overtakes a long backlog even if it is not urgent.</summary>
-    internal bool IsSmall => _operations.Count <= MaxSmallOperations && Bytes <= MaxSmallBytes;
 
     /// <summary>If true, no quota rejects the write, regardless of the classes of its operations. Its usage is still counted.</summary>
     internal bool IsExempt { get; init; }

@@ -56,7 +56,7 @@ internal sealed class CommitMetrics : IDisposable
 
     internal Meter Meter { get; }
 
-    /// <summary>Creates the metrics of one pipeline. Thread-safe.</summary>
+    /// <summary>Creates the metrics of the pipelines that share a queue. Thread-safe.</summary>
     internal PipelineMetrics For(string pipeline, WriteQueue waiting)
     {
         var metrics = new PipelineMetrics(Meter, pipeline, waiting);
@@ -73,7 +73,7 @@ internal sealed class CommitMetrics : IDisposable
             .Select(same => new Measurement<long>(same.Sum(count), [new KeyValuePair<string, object?>("pipeline", same.Key), .. tags]));
 }
 
-/// <summary>The metrics of one commit pipeline. The instruments are shared by all pipelines.</summary>
+/// <summary>The metrics of one <see cref="PipelineGroup"/>. The instruments are shared by all groups. Thread-safe.</summary>
 internal sealed class PipelineMetrics(Meter meter, string name, WriteQueue waiting)
 {
     private static readonly InstrumentAdvice<int> s_sizes = new() { HistogramBucketBoundaries = [1, 2, 5, 10, 20, 50, 100, 200] };

@@ -19,7 +19,7 @@ internal sealed record CommitResult(ErrorCode Error, int FailedIndex, long Zxid)
     internal static readonly CommitResult Inconclusive = new(ErrorCode.RuntimeInconsistency, -1, 0);
 
     /// <summary>
-    /// Set if the pipeline removed the write from its batch without sending it. <see cref="CommitPipeline.CommitAsync"/> throws this
+    /// Set if the pipeline removed the write from its batch without sending it. <see cref="PipelineGroup.CommitAsync"/> throws this
     /// instead of returning the result.
     /// </summary>
     internal StoreUnavailableException? Failure { get; init; }

@@ -17,6 +17,7 @@ internal sealed class PendingWrite(AtomicWrite write, long deadline, long submit
 
     private readonly TaskCompletionSource<CommitResult> _result = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _phase;
+    private volatile bool _isSettled;
 
     internal AtomicWrite Write => write;
 
@@ -39,6 +40,9 @@ internal sealed class PendingWrite(AtomicWrite write, long deadline, long submit
 
     /// <summary>Whether the caller's task has completed. If so, the write need not be sent.</summary>
     internal bool IsCompleted => _result.Task.IsCompleted;
+
+    /// <summary>Whether ZooKeeper's result is known. A write whose caller has given up is completed, but may still occupy its pipeline.</summary>
+    internal bool IsSettled => _isSettled;
 
     /// <summary>Claims the write for sending; false if it has been withdrawn or completed.</summary>
     internal bool TryStartSending()
@@ -95,6 +99,7 @@ internal sealed class PendingWrite(AtomicWrite write, long deadline, long submit
             write.OnCommit?.Invoke(result);
         }
 
+        _isSettled = true;
         bool isLate = !_result.TrySetResult(result);
         if (isLate && result.Committed)
         {

@@ -15,8 +15,8 @@ public sealed class CommitMetricsTests(ZooKeeperFixture zookeeper) : IClassFixtu
     public void Pipeline_can_be_added_while_metrics_are_being_collected()
     {
         using var metrics = new CommitMetrics();
-        metrics.For("a", new WriteQueue(1, 1));
-        metrics.For("b", new WriteQueue(1, 1));
+        metrics.For("a", new WriteQueue(1, 1, 1));
+        metrics.For("b", new WriteQueue(1, 1, 1));
         var seen = new List<string>();
         using var listener = new MeterListener();
         listener.SetMeasurementEventCallback<long>(
@@ -24,7 +24,7 @@ public sealed class CommitMetricsTests(ZooKeeperFixture zookeeper) : IClassFixtu
             {
                 if (seen.Count == 0)
                 {
-                    metrics.For("c", new WriteQueue(1, 1));
+                    metrics.For("c", new WriteQueue(1, 1, 1));
                 }
 
                 seen.Add((string)tags[0].Value!);

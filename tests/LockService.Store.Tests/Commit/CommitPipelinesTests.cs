@@ -77,21 +77,21 @@ public sealed class CommitPipelinesTests(ZooKeeperFixture zookeeper) : IClassFix
         instance.Proxy.Resume();
     }
 
-    /// <summary>Small writes fill the first pipeline and the third, which also takes up to one batch out of its queue.</summary>
+    /// <summary>The other pipelines each take one batch out of the queue.</summary>
     [Fact]
-    public async Task Small_writes_beyond_40000_pending_are_rejected_at_once_and_not_applied_but_leave_room_for_holders()
+    public async Task Small_writes_beyond_20000_pending_are_rejected_at_once_and_not_applied_but_leave_room_for_holders()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         Task<CommitResult> first = await StallAsync(instance);
 
         ILookup<bool, Task<CommitResult>> byRejection = Enumerable
-            .Range(0, 40_500)
+            .Range(0, 22_000)
             .Select(_ => CommitAsync(instance, new AtomicWrite("/warm").Touch("/warm")))
             .ToLookup(write => write.IsCompleted);
         Task<CommitResult> renewal = CommitAsync(instance, new AtomicWrite("/first") { Class = RequestClass.Holder }.Touch("/first"));
 
         Task<CommitResult>[] waiting = [.. byRejection[false]];
-        Assert.InRange(waiting.Length, 40_000, 40_000 + CommitPipeline.MaxBatchOperations);
+        Assert.InRange(waiting.Length, 20_000, 20_000 + ((CommitPipelines.CommonPipelines - 1) * WriteQueue.SmallBatchOperations));
         Assert.All(byRejection[true], write => Assert.IsType<StoreUnavailableException>(write.Exception?.InnerException));
         instance.Proxy.Resume();
         CommitResult[] results = await Eventually.CompletesAsync(

@@ -1,5 +1,4 @@
 using LockService.Recipes.Testing;
-using LockService.Store.Batching;
 using LockService.Store.Commit;
 using LockService.Testing;
 using LockService.ZooKeeper;
@@ -11,14 +10,8 @@ internal static class TestWrites
 {
     internal static readonly Deadline s_unlimited = new(long.MaxValue);
 
-    /// <summary>Makes all further writes share one pipeline, as they do under heavy load.</summary>
-    internal static void SimulateHeavyLoad(this CommitPipelines pipelines)
-    {
-        for (int i = 0; i < BatchRouter.HeavyLoad; i++)
-        {
-            _ = pipelines.Router.Choose();
-        }
-    }
+    /// <summary>Makes further small writes wait for the batch in flight until they fill another, as they do under heavy load.</summary>
+    internal static void SimulateHeavyLoad(this CommitPipelines pipelines) => pipelines.Common.Waiting.HeavyLoad = 0;
 
     /// <summary>Returns a write whose reply is held back until the proxy resumes. Further writes wait behind it.</summary>
     internal static async Task<Task<CommitResult>> StallAsync(TestInstance instance)

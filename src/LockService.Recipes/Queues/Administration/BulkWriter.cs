@@ -31,7 +31,7 @@ internal sealed class BulkWriter(
     /// The operations that the transitions of one write may have. The rest of a commit batch is for the check of the tail, new
     /// directories, the returns znode and the idempotency record.
     /// </summary>
-    private const int MaxOperations = CommitPipeline.MaxBatchOperations - 16;
+    private const int MaxOperations = WriteQueue.SmallBatchOperations - 16;
 
     /// <summary>The size of an operation without its data and without the root's path, rounded up.</summary>
     private const int OperationBytes = 192;
