@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using LockService.Contracts;
+using LockService.Recipes;
 using LockService.Store;
 using LockService.Store.Requests;
 
@@ -43,9 +44,7 @@ internal static class Rejection
     }
 
     /// <summary>The request has waited in vain for a slot. A holder gets a 503, so that it tries another instance while its lease lasts.</summary>
-    /// <param name="limit">The limit.</param>
-    /// <param name="cause">The problem to report instead, if the overload is only its symptom.</param>
-    internal static ProblemResult OfOverload(AdmissionLimit limit, ProblemKind? cause = null)
+    internal static ProblemResult OfOverload(AdmissionLimit limit)
     {
         if (limit is AdmissionLimit.HolderRequests or AdmissionLimit.AckRequests)
         {
@@ -53,8 +52,20 @@ internal static class Rejection
             return new(ProblemKind.StoreUnavailable, Detail) { Limit = limit };
         }
 
-        ProblemKind kind = cause ?? ProblemKind.Overloaded;
-        return new(kind, kind.Example) { Limit = limit };
+        return new(ProblemKind.Overloaded, ProblemKind.Overloaded.Example) { Limit = limit };
+    }
+
+    /// <summary>New work has waited in vain behind other new work.</summary>
+    internal static ProblemResult OfNewWork(CoordinationInstance coordination)
+    {
+        // A backlog also forms when ZooKeeper is unreachable. Clients stay with an overloaded instance, so they must get a 503 then.
+        ProblemKind kind = coordination.Status switch
+        {
+            { Draining: true } => ProblemKind.Draining,
+            { Connected: false } => ProblemKind.StoreUnavailable,
+            _ => ProblemKind.Overloaded,
+        };
+        return new(kind, kind.Example) { Limit = AdmissionLimit.NewWork };
     }
 
     internal static ProblemResult Of(TooManyWaitersException rejection) =>

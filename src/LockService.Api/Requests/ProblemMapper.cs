@@ -45,6 +45,8 @@ internal sealed partial class ProblemMapper(ILogger<ProblemMapper> log)
                 return new ProblemResult(ProblemKind.StoreUnavailable, $"{cause} The request was not applied.");
             case DrainingException:
                 return new ProblemResult(ProblemKind.Draining, ProblemKind.Draining.Example);
+            case OverloadedException:
+                return Rejection.OfNewWork(context.RequestServices.GetRequiredService<CoordinationInstance>());
             case TooManyWaitersException e:
                 return Rejection.Of(e);
             case QuotaExceededException e:

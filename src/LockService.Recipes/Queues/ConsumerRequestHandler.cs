@@ -64,11 +64,10 @@ internal sealed class ConsumerRequestHandler(
                     return WaitForMessagesAsync(queue, request, wait, cancellationToken);
                 }
 
-                // Even a dequeue that does not wait reads its record. Otherwise a burst of retries would take the same message one after the
-                // other, and each would fail a write.
                 return idempotency.WaitUnlessRecordedAsync(
                     record,
                     stop => WaitForMessagesAsync(queue, request, wait, stop),
+                    request.StartsToWait,
                     deadline,
                     cancellationToken
                 );
@@ -139,6 +138,12 @@ internal sealed class ConsumerRequestHandler(
         using IDisposable? reservation = ReserveIfWaiting(wait);
         using CancellationTokenRegistration draining = request.Draining.Register(queue.Dequeues.Wake);
         using CancellationTokenRegistration overdue = AbandonAtDrainDeadline(request, wait);
+        using ITimer timeout = clock.CreateTimer(
+            _ => queue.Dequeues.OnDeadline(request),
+            state: null,
+            request.Deadline.Remaining(clock),
+            Timeout.InfiniteTimeSpan
+        );
         queue.Dequeues.Add(request);
         return await request.WaitAsync(cancellationToken);
     }

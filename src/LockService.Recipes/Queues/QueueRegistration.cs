@@ -35,6 +35,8 @@ internal static class QueueRegistration
         services.AddSingleton<IExpiryHandler>(provider => provider.GetRequiredService<DeliveryLifecycle>());
         services.AddSingleton<DelayTimers>();
         services.AddSingleton<TtlTimers>();
+        services.AddSingleton<MessageBodyCache>();
+        services.AddSingleton<LeasingLimiter>();
         services.AddSingleton<MessageLeaser>();
         services.AddSingleton<EnqueueWriter>();
         services.AddSingleton<LocalQueues>();

@@ -32,7 +32,7 @@ internal abstract class BatchingQueue<T>(BackgroundWork background, long capacit
     private TaskCompletionSource? _urgent;
 
     /// <summary>Whether no request is waiting or being served.</summary>
-    internal bool IsIdle => !Volatile.Read(ref _running);
+    public bool IsIdle => !Volatile.Read(ref _running);
 
     /// <summary>Adds a request.</summary>
     /// <exception cref="StoreUnavailableException">The queue is full.</exception>

@@ -16,9 +16,9 @@ internal sealed class DocumentRepositories(
     TurnTaking turns,
     BackgroundWork background,
     TimeProvider clock
-)
+) : IAsyncDisposable
 {
-    private readonly ConcurrentDictionary<string, object> _byKind = new();
+    private readonly ConcurrentDictionary<string, IAsyncDisposable> _byKind = new();
 
     /// <summary>Returns the kind's repository. Kinds are identified by their names.</summary>
     internal DocumentRepository<T, TOutcome> GetOrAdd<T, TOutcome>(DocumentFormat<T, TOutcome> format) =>
@@ -33,4 +33,12 @@ internal sealed class DocumentRepositories(
                 background,
                 clock
             ));
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (IAsyncDisposable repository in _byKind.Values)
+        {
+            await repository.DisposeAsync();
+        }
+    }
 }

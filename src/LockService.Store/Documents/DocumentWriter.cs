@@ -31,7 +31,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
     BackgroundWork background,
     TimeProvider clock,
     OptimisticCreate? optimisticCreate
-) : WriteBatcher<DocumentChange<T>>(background, MaxWaiting, clock)
+) : WriteBatcher<DocumentChange<T>>(background, MaxWaiting, clock), IEvictable
 {
     /// <summary>The limit on queued changes, including cancelled ones that have not been removed yet.</summary>
     private const int MaxWaiting = 20_000;

@@ -100,10 +100,10 @@ internal sealed class Turn(TurnTaking turns, string[] resources, TimeProvider cl
         }
     }
 
-    /// <summary>Ends a turn that no write has ended, so that the next writer need not wait for its timeout.</summary>
     public void Dispose() => End();
 
-    private void End()
+    /// <summary>Ends a turn that no write has ended, so that the next writer need not wait for its timeout.</summary>
+    internal void End()
     {
         if (_ticket is { } ticket)
         {

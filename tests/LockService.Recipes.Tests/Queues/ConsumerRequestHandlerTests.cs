@@ -110,7 +110,7 @@ public sealed class ConsumerRequestHandlerTests(ZooKeeperFixture zookeeper) : IC
             Assert.Equal(Shown(leased), Shown(Assert.Single(await retry)));
         });
 
-    /// <summary>The record is read on arrival, and again at the store deadline of 2.5 s.</summary>
+    /// <summary>The record is read when the wait starts, and again at the store deadline of 2.5 s.</summary>
     [Theory]
     [InlineData(0)]
     [InlineData(2400)]

@@ -28,7 +28,7 @@ public sealed class QueueRoundTripTests
     [InlineData(true, 5_000, 0, "enqueue 1, dequeue 3, ack 2")]
     [InlineData(false, 5_000, 0, "enqueue 1, dequeue 3, ack 2")]
     [InlineData(false, 0, 0, "enqueue 1, dequeue 3, ack 2")]
-    [InlineData(false, 5_000, 4_000, "enqueue 2, dequeue 5, ack 2")]
+    [InlineData(false, 5_000, 4_000, "enqueue 2, dequeue 4, ack 2")]
     public Task Calls_take_few_round_trips_if_another_instance_wrote_last(bool hasBacklog, int waitMs, int idleMs, string expected) =>
         Scenario.RunAsync(async cluster =>
         {

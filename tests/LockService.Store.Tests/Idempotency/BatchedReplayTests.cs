@@ -96,7 +96,13 @@ public sealed class BatchedReplayTests
                 Key("k").AsSingleWrite(),
                 async (record, deadline) =>
                 {
-                    string? abandoned = await requests.WaitUnlessRecordedAsync(record!, WaitForeverAsync, deadline, default);
+                    string? abandoned = await requests.WaitUnlessRecordedAsync(
+                        record!,
+                        WaitForeverAsync,
+                        Task.CompletedTask,
+                        deadline,
+                        default
+                    );
                     record!.MarkCreated(zxid: 1);
                     return abandoned;
                 },

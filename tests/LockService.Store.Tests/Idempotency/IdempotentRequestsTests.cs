@@ -293,7 +293,7 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
 
             async Task<string> AttemptAsync(IdempotencyRecord? record, Deadline deadline)
             {
-                string result = await requests.WaitUnlessRecordedAsync(record!, WaitAsync, deadline, default);
+                string result = await requests.WaitUnlessRecordedAsync(record!, WaitAsync, Task.CompletedTask, deadline, default);
                 if (record!.WasFound)
                 {
                     await cluster.Observer.DeleteAsync(record.Path);
@@ -310,8 +310,10 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
         });
 
     /// <summary>The record that the read finds may be the attempt's own, so the request must not count as a retry.</summary>
-    [Fact]
-    public Task Wait_that_succeeds_while_it_is_being_cancelled_for_a_record_keeps_its_result() =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Wait_that_finds_a_record_keeps_its_result_and_is_cancelled_only_if_its_own_commit_is_unknown(bool isCommitReported) =>
         Scenario.RunAsync(async cluster =>
         {
             await using CoordinationInstance instance = cluster.StartWithoutSweeps();
@@ -323,14 +325,24 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
             {
                 var write = new AtomicWrite(Path);
                 record!.AddTo(write, "true"u8);
-                Assert.True((await instance.Get<CommitPipelines>().CommitAsync(write, default)).Committed);
-                return await requests.WaitUnlessRecordedAsync(record, FinishAsync, deadline, default);
+                if (isCommitReported)
+                {
+                    Assert.True((await instance.Get<CommitPipelines>().CommitAsync(write, default)).Committed);
+                }
+                else
+                {
+                    await cluster.Observer.CreateAsync(record.Path, Assert.IsType<WriteOperation.Create>(write.Operations[0]).Data);
+                }
+
+                string result = await requests.WaitUnlessRecordedAsync(record, FinishAsync, Task.CompletedTask, deadline, default);
+                record.MarkCreated(zxid: 1);
+                return result;
             }
 
             async Task<string> FinishAsync(CancellationToken stop)
             {
                 await cluster.PassAsync(TimeSpan.FromSeconds(0.1));
-                Assert.True(stop.IsCancellationRequested);
+                Assert.Equal(!isCommitReported, stop.IsCancellationRequested);
                 return "applied";
             }
         });

@@ -5,6 +5,7 @@ using LockService.Store;
 using LockService.Store.Background;
 using LockService.Store.Batching.Writes;
 using LockService.Store.Commit;
+using LockService.Store.Requests;
 using LockService.Store.Turns;
 using LockService.ZooKeeper;
 
@@ -28,10 +29,14 @@ namespace LockService.Recipes.Queues.Dequeueing;
 /// The window is less fresh than the requests need (<see cref="WindowFreshness"/>), or has been reset. It is <em>refreshed</em>.
 /// </item>
 /// <item>The window has run out of messages, but the queue has more. The next segment is <em>loaded</em>.</item>
-/// <item>A write conflicted. The cached messages are <em>reloaded</em>, or the window is reset.</item>
+/// <item>A write conflicted, or the loop has waited for a turn. The cached messages are <em>reloaded</em>, or the window is reset.</item>
 /// <item>A quota rejected a write. The loop reads which quota the queue is entitled to.</item>
 /// </list>
-/// <para>The window is reset after a failed write that a reload cannot fix, at the start of a turn, and about every 30 s.</para>
+/// <para>The window is reset after a failed write that a reload cannot fix, and about every 30 s.</para>
+/// <para>
+/// Before its write, the loop may wait for a turn and for a place (<see cref="LeasingLimiter"/>). It never holds one while it waits for the
+/// other, because all queues share the places, and other instances wait for the turn.
+/// </para>
 /// <para>
 /// Threading: the loop runs while there are requests, and owns the window. Other threads add requests, and post updates to
 /// the inbox. Invariant: a request gets an empty result only after a linearizable read that began after it arrived. The loop cannot
@@ -44,18 +49,13 @@ internal sealed class DequeueLoop(
     QueueInbox inbox,
     ReadyWindow window,
     MessageLeaser leaser,
+    LeasingLimiter limiter,
     QueueStore store,
     TurnTaking turns,
     BackgroundWork background,
     TimeProvider clock
 )
 {
-    /// <summary>
-    /// The maximum number of messages leased in one write. It also limits one response. A delivery in a group takes four operations,
-    /// and a commit batch has space for 400.
-    /// </summary>
-    private const int MaxTaken = 90;
-
     private const string WorkName = "serving dequeues";
 
     /// <summary>
@@ -79,6 +79,9 @@ internal sealed class DequeueLoop(
     /// </summary>
     private static readonly TimeSpan s_maxWindowAge = TimeSpan.FromSeconds(30);
 
+    /// <summary>How long after a conflict or a turn the loop assumes that another instance leases messages while it waits for a place.</summary>
+    private static readonly TimeSpan s_contendedTime = TimeSpan.FromSeconds(30);
+
     private readonly Lock _gate = new();
     private readonly List<PendingDequeue> _requests = [];
     private QueueWatcher? _watcher;
@@ -89,6 +92,18 @@ internal sealed class DequeueLoop(
 
     /// <summary>The timestamp of the last failed order check; null if none has failed.</summary>
     private long? _overtakenAt;
+
+    /// <summary>The timestamp of the last conflict or turn; null if there was none.</summary>
+    private long? _contendedAt;
+
+    /// <summary>
+    /// Whether the last write left ready messages. If it left none, the loop requests a turn only after a conflict. Otherwise the idle
+    /// consumers of two instances would request turns to read an empty queue, each because it sees the turns of the other.
+    /// </summary>
+    private bool _mayHaveMore;
+
+    /// <summary>Whether requests wait although messages are ready: for a place, or because the last write was full.</summary>
+    private volatile bool _isBacklogged;
 
     /// <summary>How fresh the window is for the requests that <see cref="TakeAsync"/> is serving.</summary>
     private WindowFreshness _freshness;
@@ -112,6 +127,9 @@ internal sealed class DequeueLoop(
     /// <summary>Whether no dequeue request is pending.</summary>
     internal bool IsIdle => !Volatile.Read(ref _running);
 
+    /// <summary>The window's <see cref="ReadyWindow.IsAmongRetries"/> when the loop last stopped. Other threads may read it.</summary>
+    internal bool IsAmongRetries { get; private set; }
+
     /// <summary>Adds a request, and starts the loop if it is not running.</summary>
     internal void Add(PendingDequeue request)
     {
@@ -122,6 +140,8 @@ internal sealed class DequeueLoop(
             _lastWanted = clock.GetTimestamp();
             if (_running)
             {
+                // The request waits behind those of other clients.
+                request.Context.ReleaseWorkSlot();
                 return;
             }
 
@@ -143,6 +163,15 @@ internal sealed class DequeueLoop(
     /// <summary>Makes the loop check its requests, because this instance has begun to drain.</summary>
     internal void Wake() => inbox.Signal();
 
+    /// <summary>Rejects a request that has reached its deadline behind other requests. The loop itself handles any other delay.</summary>
+    internal void OnDeadline(PendingDequeue request)
+    {
+        if (_isBacklogged)
+        {
+            request.RejectAsOverloaded();
+        }
+    }
+
     private bool IsWanted()
     {
         lock (_gate)
@@ -162,6 +191,7 @@ internal sealed class DequeueLoop(
             catch (Exception e)
             {
                 background.ReportIfBug(WorkName, e);
+                _isBacklogged = false;
                 window.Reset();
                 requests.FailAll(e);
             }
@@ -176,7 +206,13 @@ internal sealed class DequeueLoop(
         {
             signal = inbox.NextSignalAsync();
             _requests.RemoveAll(request => request.IsCompleted);
-            _running = _requests.Count > 0;
+            if (_requests.Count == 0)
+            {
+                _isBacklogged = false;
+                IsAmongRetries = window.IsAmongRetries;
+                _running = false;
+            }
+
             return [.. _requests];
         }
     }
@@ -229,7 +265,11 @@ internal sealed class DequeueLoop(
 
         if (requests.Count > 0)
         {
-            ReturnSlots(requests);
+            foreach (PendingDequeue request in requests)
+            {
+                request.StartToWait();
+            }
+
             await WaitAsync(requests, signal);
         }
     }
@@ -246,37 +286,25 @@ internal sealed class DequeueLoop(
 
         // Dequeues do not conflict with enqueues, whose turns have the pointer's path as their key. The suffix makes a separate key.
         using Turn turn = turns.Begin(tailCache.Pointer + ResourceName.Reserved);
-        await WaitForTurnAsync(turn);
-        while (await TakeReadyAsync(requests, needed, retriesFirst: isFull) is (VersionedTail tail, List<ReadyMessage> ready))
+        if (_mayHaveMore)
         {
-            // A redelivery needs no capacity, and may be the only way to free some. So in a full store, redeliveries go first,
-            // and do not share a write with first deliveries.
-            int redeliveries = isFull ? ready.FindIndex(message => message.Delivery is null) : 0;
-            List<TakenMessage> taken = leaser.Assign(tail, redeliveries > 0 ? ready[..redeliveries] : ready, requests);
+            await WaitForTurnAsync(turn, requests, needed);
+        }
 
-            // One write leases all assigned messages. If it commits, their requests are completed.
-            SetLeasing(taken, isLeasing: true);
-            Action<AtomicWrite>? addOrderChecks = _freshness == WindowFreshness.Synced ? null : window.AddOrderChecks;
-            LeasingResult result = await leaser.TryLeaseAsync(tail, taken, quotaClass, rejectsOverLimit: isFull, turn, addOrderChecks);
-            SetLeasing(taken, isLeasing: false);
-            window.PutBack(ready.Skip(result == LeasingResult.Leased ? taken.Count : 0));
+        while (await LeaseNextAsync(requests, needed, turn, quotaClass, isFull) is (VersionedTail tail, LeasingResult result))
+        {
             if (result == LeasingResult.Leased)
             {
-                turn.OnCommitted();
-                foreach (TakenMessage message in taken)
-                {
-                    window.OnLeased(message.Ready);
-                }
-
-                bool mayHaveMore = ready.Count == CountWanted(requests) || taken.Count < ready.Count;
-                return mayHaveMore;
+                List<PendingDequeue> unserved = requests.FindAll(request => !request.IsCompleted);
+                SetBacklogged(unserved, _mayHaveMore && unserved.Count > 0);
+                return _mayHaveMore;
             }
 
             if (result != LeasingResult.OverLimit)
             {
                 conflicts++;
                 await RecoverAsync(result, conflicts, turn);
-                await WaitForTurnAsync(turn);
+                await WaitForTurnAsync(turn, requests, needed);
             }
             else if (!isFull)
             {
@@ -287,10 +315,80 @@ internal sealed class DequeueLoop(
                 window.Reset();
             }
 
-            requests.PruneToPending(clock);
+            Prune(requests);
         }
 
+        _mayHaveMore = false;
+        _isBacklogged = false;
         return requests.Count == 0;
+    }
+
+    /// <summary>Makes one attempt: takes the first ready messages, gets a place for them, and sends the write.</summary>
+    /// <returns>Null if no request is pending, or no message is ready.</returns>
+    private async Task<(VersionedTail, LeasingResult)?> LeaseNextAsync(
+        List<PendingDequeue> requests,
+        WindowFreshness needed,
+        Turn turn,
+        QuotaClass quotaClass,
+        bool isFull
+    )
+    {
+        LimiterSlot? place = null;
+        try
+        {
+            while (await TakeReadyAsync(requests, needed, retriesFirst: isFull) is (VersionedTail tail, List<ReadyMessage> ready))
+            {
+                // A redelivery needs no capacity, and may be the only way to free some. So in a full store, redeliveries go first,
+                // and do not share a write with first deliveries.
+                int redeliveries = isFull ? ready.FindIndex(message => message.Delivery is null) : 0;
+                List<ReadyMessage> offered = redeliveries > 0 ? ready[..redeliveries] : ready;
+                (List<TakenMessage> taken, LeasingCost cost) = leaser.Assign(
+                    tail,
+                    offered,
+                    requests,
+                    place?.Weight ?? LeasingLimiter.Capacity
+                );
+                place ??= limiter.RequestPlace(requests[0].Context.Client, cost);
+                if (!place.IsHeld)
+                {
+                    window.PutBack(ready);
+                    turn.End();
+                    await WaitForPlaceAsync(place, requests, needed);
+                    continue;
+                }
+
+                if (!taken.TrueForAll(message => message.Request.TryBeginLeasing()))
+                {
+                    EndLeasing(taken);
+                    window.PutBack(ready);
+                    continue;
+                }
+
+                // One write leases all assigned messages. If it commits, their requests are completed.
+                Action<AtomicWrite>? addOrderChecks = _freshness == WindowFreshness.Synced ? null : window.AddOrderChecks;
+                LeasingResult result = await leaser.TryLeaseAsync(tail, taken, quotaClass, rejectsOverLimit: isFull, turn, addOrderChecks);
+                EndLeasing(taken);
+                window.PutBack(ready.Skip(result == LeasingResult.Leased ? taken.Count : 0));
+                if (result == LeasingResult.Leased)
+                {
+                    turn.OnCommitted();
+                    foreach (TakenMessage message in taken)
+                    {
+                        window.OnLeased(message.Ready);
+                    }
+
+                    _mayHaveMore = ready.Count == CountWanted(requests) || taken.Count < ready.Count;
+                }
+
+                return (tail, result);
+            }
+
+            return null;
+        }
+        finally
+        {
+            place?.Dispose();
+        }
     }
 
     private static void ReturnSlots(List<PendingDequeue> requests)
@@ -301,25 +399,84 @@ internal sealed class DequeueLoop(
         }
     }
 
-    private static void SetLeasing(List<TakenMessage> taken, bool isLeasing)
+    private static void EndLeasing(List<TakenMessage> taken)
     {
         foreach (TakenMessage message in taken)
         {
-            message.Request.SetLeasing(isLeasing);
+            message.Request.EndLeasing();
         }
     }
 
-    private static int CountWanted(List<PendingDequeue> requests) => Math.Min(MaxTaken, requests.Sum(request => request.Max));
+    private static int CountWanted(List<PendingDequeue> requests) =>
+        Math.Min(LeasingLimiter.MaxMessagesOfWrite, requests.Sum(request => request.Max));
+
+    /// <summary>Records whether the requests must wait behind others. Those that are already overdue are then rejected.</summary>
+    private void SetBacklogged(List<PendingDequeue> waiting, bool isBacklogged)
+    {
+        _isBacklogged = isBacklogged;
+        if (isBacklogged)
+        {
+            ReturnSlots(waiting);
+            Prune(waiting);
+        }
+    }
+
+    /// <summary>Fails the overdue requests, and removes all completed ones.</summary>
+    private void Prune(List<PendingDequeue> requests)
+    {
+        foreach (PendingDequeue request in requests.Where(request => request.Deadline.HasPassed(clock)))
+        {
+            OnDeadline(request);
+        }
+
+        requests.PruneToPending(clock);
+    }
 
     /// <summary>Waits once per write, not per read: a load can outlast a turn, so two instances would never write (a livelock).</summary>
-    private async Task WaitForTurnAsync(Turn turn)
+    private async Task WaitForTurnAsync(Turn turn, List<PendingDequeue> requests, WindowFreshness needed)
     {
         if (await turn.WaitAsync(store.NewDeadline()))
         {
-            // Another instance has probably leased the first messages of the window.
-            window.Reset();
+            _contendedAt = clock.GetTimestamp();
+            await CatchUpAfterWaitAsync(requests, needed);
         }
     }
+
+    /// <summary>The write that follows has no turn. Waiting for one would mean giving up the place, and could repeat for ever.</summary>
+    private async Task WaitForPlaceAsync(LimiterSlot place, List<PendingDequeue> requests, WindowFreshness needed)
+    {
+        SetBacklogged(requests, isBacklogged: true);
+        await place.WaitAsync(CancellationToken.None);
+        await CatchUpAfterWaitAsync(requests, needed);
+    }
+
+    /// <summary>Replaces the requests with those that are pending now, and the messages if another instance has probably leased them.</summary>
+    private async Task CatchUpAfterWaitAsync(List<PendingDequeue> requests, WindowFreshness needed)
+    {
+        requests.Clear();
+        lock (_gate)
+        {
+            requests.AddRange(_requests.Where(request => !request.IsSuspected));
+        }
+
+        // The reads so far began before the later requests arrived.
+        _freshness = WindowFreshness.Cached;
+        Prune(requests);
+        window.CatchUp();
+        if (requests.Count == 0 || !IsWithin(s_contendedTime, _contendedAt))
+        {
+            return;
+        }
+
+        // A synced attempt must refresh instead of reloading: it could miss a returned message, and report a queue as empty that never was.
+        bool isReloaded = needed != WindowFreshness.Synced && await ReadAsync(window.ReloadAsync);
+        if (!isReloaded)
+        {
+            window.ResetAfterTurn();
+        }
+    }
+
+    private bool IsWithin(TimeSpan time, long? timestamp) => timestamp is { } since && clock.GetElapsedTime(since) < time;
 
     /// <summary>Takes the first ready messages out of the window, reading as much of the queue as that needs.</summary>
     /// <returns>Null if no request is pending, or the queue is empty, missing or paused. The watcher then reports any change.</returns>
@@ -345,7 +502,7 @@ internal sealed class DequeueLoop(
 
             if (tail is null)
             {
-                requests.PruneToPending(clock);
+                Prune(requests);
                 continue;
             }
 
@@ -353,7 +510,7 @@ internal sealed class DequeueLoop(
             List<ReadyMessage>? ready = await LoadAndTakeAsync(requests, retriesFirst);
             if (ready is not null)
             {
-                bool checksWouldFail = _overtakenAt is { } overtakenAt && clock.GetElapsedTime(overtakenAt) < s_readFirstTime;
+                bool checksWouldFail = IsWithin(s_readFirstTime, _overtakenAt);
                 if (ready.Count == 0 || _freshness == WindowFreshness.Synced || !checksWouldFail)
                 {
                     return ready.Count > 0 ? (tail, ready) : null;
@@ -363,7 +520,7 @@ internal sealed class DequeueLoop(
                 needed = WindowFreshness.Synced;
             }
 
-            requests.PruneToPending(clock);
+            Prune(requests);
         }
 
         return null;
@@ -428,6 +585,11 @@ internal sealed class DequeueLoop(
     /// <summary>Case 3: prepares the window for the next attempt after a failed write.</summary>
     private async Task RecoverAsync(LeasingResult result, int conflicts, Turn turn)
     {
+        if (result == LeasingResult.Conflict)
+        {
+            _contendedAt = clock.GetTimestamp();
+        }
+
         switch (result)
         {
             case LeasingResult.Overtaken:
@@ -445,6 +607,7 @@ internal sealed class DequeueLoop(
                 window.Reset();
                 break;
             case LeasingResult.Failed:
+                _isBacklogged = false;
                 window.Reset();
                 break;
         }

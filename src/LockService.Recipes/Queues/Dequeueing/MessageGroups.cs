@@ -60,8 +60,7 @@ internal sealed class MessageGroups
             return;
         }
 
-        // Leave out the body, because the window's limit on cached bodies covers only the offered messages.
-        group.Held.Add(message.Name, message with { Content = null });
+        group.Held.Add(message.Name, message);
         _held++;
     }
 

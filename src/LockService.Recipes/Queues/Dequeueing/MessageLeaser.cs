@@ -20,6 +20,8 @@ namespace LockService.Recipes.Queues.Dequeueing;
 internal sealed class MessageLeaser(
     DeliveryLifecycle deliveries,
     QueueStore store,
+    MessageBodyCache bodies,
+    LeasingLimiter limiter,
     StoreQuotas quotas,
     SharedClock sharedClock,
     GroupIdCache groupIds,
@@ -127,10 +129,20 @@ internal sealed class MessageLeaser(
     /// before the consumer has restarted, and the healthy messages would become dead letters too. So a suspect is delivered alone
     /// (<see cref="ReadyMessage.MayBePoison"/>). One expiry is normally no reason, because most crashes have nothing to do with a message.
     /// </remarks>
-    internal List<TakenMessage> Assign(VersionedTail tail, List<ReadyMessage> ready, List<PendingDequeue> requests)
+    /// <param name="tail">The queue.</param>
+    /// <param name="ready">The messages, in delivery order.</param>
+    /// <param name="requests">The requests, in arrival order.</param>
+    /// <param name="weight">The weight of the write's place. Like the limits on a write, it does not apply to the first request.</param>
+    internal (List<TakenMessage> Taken, LeasingCost Cost) Assign(
+        VersionedTail tail,
+        List<ReadyMessage> ready,
+        List<PendingDequeue> requests,
+        int weight
+    )
     {
         QueueSettings settings = tail.Record.Settings;
         var assigned = new List<TakenMessage>();
+        LeasingCost cost = default;
         PendingDequeue? isolated = requests.Find(request => request.IsIsolated);
         List<PendingDequeue> served = isolated is null ? requests : [isolated];
         foreach (PendingDequeue request in served)
@@ -150,11 +162,19 @@ internal sealed class MessageLeaser(
                 DeliveryRecord leased = DeliveryRecord
                     .Leased(message.Delivery?.Record, id, request.Lease, request.Owner, sharedClock.WallMs)
                     .WithStartOfHold(settings, sharedClock.Latest);
-                assigned.Add(new TakenMessage(request, message, id, leased with { Account = request.Account }));
+                var taken = new TakenMessage(request, message, id, leased with { Account = request.Account });
+                LeasingCost larger = cost.Plus(tail.Tree, taken, startsRequest: assigned.Count == first);
+                if (first > 0 && !limiter.Fits(larger, weight))
+                {
+                    return (assigned, cost);
+                }
+
+                assigned.Add(taken);
+                cost = larger;
             }
         }
 
-        return assigned;
+        return (assigned, cost);
     }
 
     private static void AddRecords(AtomicWrite write, List<TakenMessage> taken)
@@ -171,9 +191,15 @@ internal sealed class MessageLeaser(
 
     private async Task<Dictionary<MessageName, MessageContent>> ReadAsync(QueueTree tree, List<TakenMessage> taken)
     {
-        var found = taken
-            .Where(message => message.Ready.Content is not null)
-            .ToDictionary(message => message.Ready.Name, message => message.Ready.Content!);
+        var found = new Dictionary<MessageName, MessageContent>(taken.Count);
+        foreach (TakenMessage message in taken)
+        {
+            if (bodies.Take(tree.Incarnation, message.Ready.Name) is { } cached)
+            {
+                found.Add(message.Ready.Name, cached);
+            }
+        }
+
         MessageName[] missing = [.. taken.Select(message => message.Ready.Name).Where(name => !found.ContainsKey(name))];
         if (missing.Length == 0)
         {

@@ -20,12 +20,19 @@ internal sealed class PendingDequeue(
     CallerLiveness? liveness
 ) : WriteRequest<IReadOnlyList<LeasedMessage>>(deadline, record)
 {
+    /// <summary>The most messages in one response.</summary>
+    private const int MaxMessages = 90;
+
     private readonly Lock _gate = new();
+    private readonly TaskCompletionSource _waiting = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _isLeasing;
 
-    internal int Max => max;
+    internal int Max { get; } = Math.Min(max, MaxMessages);
 
-    internal override int Weight => max;
+    internal override int Weight => Max;
+
+    /// <summary>Completes when the request has found the queue empty, and starts to wait for a message.</summary>
+    internal Task StartsToWait => _waiting.Task;
 
     /// <summary>Once this is cancelled, the request fails instead of waiting for a message.</summary>
     internal CancellationToken Draining { get; init; }
@@ -44,12 +51,41 @@ internal sealed class PendingDequeue(
     /// <inheritdoc cref="CallerLiveness.IsSuspected"/>
     internal bool IsSuspected => liveness is { IsSuspected: true };
 
-    /// <summary>Records whether a write that leases messages to this request may be in flight.</summary>
-    internal void SetLeasing(bool isLeasing)
+    /// <summary>Returns the request's work slot, and completes <see cref="StartsToWait"/>.</summary>
+    internal void StartToWait()
+    {
+        Context.ReleaseWorkSlot();
+        _waiting.TrySetResult();
+    }
+
+    /// <summary>Records that a write which leases messages to this request may be in flight, until <see cref="EndLeasing"/>.</summary>
+    /// <returns>False if the request has already completed. Its client may have learned that nothing was leased.</returns>
+    internal bool TryBeginLeasing()
     {
         lock (_gate)
         {
-            _isLeasing = isLeasing;
+            _isLeasing = !IsCompleted;
+            return _isLeasing;
+        }
+    }
+
+    internal void EndLeasing()
+    {
+        lock (_gate)
+        {
+            _isLeasing = false;
+        }
+    }
+
+    /// <summary>Fails the request because it has waited behind others for too long, unless its write has begun. Thread-safe.</summary>
+    internal void RejectAsOverloaded()
+    {
+        lock (_gate)
+        {
+            if (!_isLeasing && !IsCompleted)
+            {
+                TrySetException(new OverloadedException());
+            }
         }
     }
 

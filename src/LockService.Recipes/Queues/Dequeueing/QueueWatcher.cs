@@ -98,6 +98,7 @@ internal sealed class QueueWatcher(
             return true;
         }
 
+        inbox.IsCollecting = false;
         Interlocked.Exchange(ref _running, 0);
         // Check again to close a race: a request that arrived after the first check saw the loop as running and did not start another.
         if (!isWanted())
@@ -105,6 +106,7 @@ internal sealed class QueueWatcher(
             return false;
         }
 
+        inbox.IsCollecting = true;
         return Interlocked.Exchange(ref _running, 1) == 0;
     }
 

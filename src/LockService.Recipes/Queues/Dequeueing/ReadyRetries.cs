@@ -28,6 +28,9 @@ internal sealed class ReadyRetries(TtlTimers ttls)
 
     internal bool IsEmpty => _cached.Count == 0 && _unlisted.Count == 0;
 
+    /// <summary>Whether the next delivery depends on an earlier retry, so that forgetting this object would change the order.</summary>
+    internal bool HasPosition => !AreNext || _round != default;
+
     /// <summary>Whether a cached retry has a group, which it then blocks.</summary>
     internal bool BlockAnyGroup => _cached.Keys.Any(name => name.Group is not null);
 

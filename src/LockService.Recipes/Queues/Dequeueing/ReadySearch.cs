@@ -41,16 +41,32 @@ internal sealed class ReadySearch(QueueReader reader, Action<SegmentName, Segmen
     {
         SegmentName first = new MessageName(priority, bound, 0).Segment;
         SegmentName last = listed is not null ? first : new MessageName(priority, next - 1, 0).Segment;
-        IReadOnlyList<SegmentName> candidates;
         if (last.Index - first.Index < MaxDirectlyListedSegments)
         {
-            candidates = [.. Enumerable.Range(0, (int)(last.Index - first.Index) + 1).Select(i => first with { Index = first.Index + i })];
-        }
-        else
-        {
-            candidates = await FindFilledAsync(first, last, cancellationToken);
+            SegmentName[] all =
+            [
+                .. Enumerable.Range(0, (int)(last.Index - first.Index) + 1).Select(i => first with { Index = first.Index + i }),
+            ];
+            return await FindInAsync(all, next, listed, cancellationToken);
         }
 
+        // If the caller has just used up a segment of a backlog, the next one probably has ready messages.
+        if (bound > 0 && await FindInAsync([first], next, listed: null, cancellationToken) is { Ready.Count: > 0 } found)
+        {
+            return found;
+        }
+
+        return await FindInAsync(await FindFilledAsync(first, last, cancellationToken), next, listed: null, cancellationToken);
+    }
+
+    /// <summary>Lists the candidates in order, until one has ready messages.</summary>
+    private async Task<(IReadOnlyList<ReadyMessage> Ready, long Bound)> FindInAsync(
+        IReadOnlyList<SegmentName> candidates,
+        long next,
+        SegmentContent? listed,
+        CancellationToken cancellationToken
+    )
+    {
         foreach (SegmentName segment in candidates)
         {
             SegmentContent content;

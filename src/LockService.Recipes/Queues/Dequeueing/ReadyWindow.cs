@@ -44,9 +44,6 @@ internal sealed class ReadyWindow(
     /// </summary>
     private const int MaxReady = 4_096;
 
-    /// <summary>The limit on the bytes of cached message bodies.</summary>
-    private const int MaxBodyBytes = 4 * 1024 * 1024;
-
     /// <summary>The limit on <see cref="_retrySegments"/>, which keeps a refresh small.</summary>
     private const int MaxRetrySegments = 16;
 
@@ -69,13 +66,15 @@ internal sealed class ReadyWindow(
     /// <summary>The zxid of the last write to <see cref="QueueTree.Returns"/> before the last reset.</summary>
     private long _returnsZxid;
     private ZooKeeperClient? _client;
-    private int _bodyBytes;
 
     /// <summary>Whether the first deliveries are the result of a search of the index.</summary>
     private bool _isFromIndex;
 
     /// <summary>Whether the last load met a blocked group, so that the next load opens the index.</summary>
     private bool _hasMetBlockedGroup;
+
+    /// <summary>Whether the last load found a message with a group.</summary>
+    private bool _hasSeenGroups;
 
     /// <summary>
     /// The segments of <see cref="QueueFolder.Retryable"/> at the last reset. They outlast their retries, so a refresh reads their sizes in
@@ -85,6 +84,9 @@ internal sealed class ReadyWindow(
 
     /// <summary>The tail that the window describes; null if the queue does not exist or the window was reset.</summary>
     internal VersionedTail? Tail { get; private set; }
+
+    /// <inheritdoc cref="ReadyRetries.HasPosition"/>
+    internal bool IsAmongRetries => Array.Exists(_retries, retries => retries.HasPosition);
 
     /// <summary>Whether the window has ready messages, and no message groups or retries, which a reload would leave stale.</summary>
     private bool CanReload =>
@@ -116,6 +118,16 @@ internal sealed class ReadyWindow(
 
     /// <summary>Empties the window, because it may be stale.</summary>
     internal void Reset() => Reset(null, null);
+
+    /// <summary>
+    /// Empties the window, because another instance serves the queue too. That will happen at every turn, so if the queue has groups, the
+    /// next load opens the index instead of reading them each time.
+    /// </summary>
+    internal void ResetAfterTurn()
+    {
+        _hasMetBlockedGroup |= _hasSeenGroups;
+        Reset();
+    }
 
     /// <summary>
     /// Takes the next ready messages, by descending priority. Pass each to <see cref="OnLeased"/> or <see cref="PutBack"/> afterwards. This
@@ -202,7 +214,7 @@ internal sealed class ReadyWindow(
     internal async Task<bool> RefreshAsync(ZooKeeperClient client, bool latest, CancellationToken cancellationToken)
     {
         // This instance's changes from here on are applied on top of the read.
-        inbox.StartCollecting();
+        inbox.IsCollecting = true;
         while (await tailCache.GetOrFindAsync(client, cancellationToken) is { } tail)
         {
             // Sync on a new session too, because its server may lag behind the server from which the window was loaded.
@@ -497,6 +509,7 @@ internal sealed class ReadyWindow(
         }
 
         _hasMetBlockedGroup = blocking.Length > 0;
+        _hasSeenGroups = ready.Any(message => message.Name.Group is not null);
     }
 
     /// <summary>Offers a ready message to dequeues, or holds it back if another message of its group comes first.</summary>
@@ -552,11 +565,7 @@ internal sealed class ReadyWindow(
         }
     }
 
-    private void Withdraw(ReadyMessage offered)
-    {
-        _ready[offered.Name.Priority].Remove(offered.Name.Number);
-        _bodyBytes -= offered.Content?.Body.Length ?? 0;
-    }
+    private void Withdraw(ReadyMessage offered) => _ready[offered.Name.Priority].Remove(offered.Name.Number);
 
     private void WithdrawAll()
     {
@@ -564,17 +573,9 @@ internal sealed class ReadyWindow(
         {
             ready.Clear();
         }
-
-        _bodyBytes = 0;
     }
 
-    private void Offer(ReadyMessage message)
-    {
-        if (_ready[message.Name.Priority].TryAdd(message.Name.Number, message))
-        {
-            _bodyBytes += message.Content?.Body.Length ?? 0;
-        }
-    }
+    private void Offer(ReadyMessage message) => _ready[message.Name.Priority].TryAdd(message.Name.Number, message);
 
     private void ApplyUpdates()
     {
@@ -610,18 +611,17 @@ internal sealed class ReadyWindow(
             return;
         }
 
-        foreach (EnqueuedMessage message in update.Messages)
+        foreach (MessageName name in update.Ready)
         {
-            (int priority, long number, _, _) = message.Name;
+            (int priority, long number, _, _) = name;
             _next[priority] = Math.Max(_next[priority], number + 1);
 
             // The bound passes only messages that enter the window. A delay may have elapsed before this update is applied, and then no
-            // later update would add the message. So a delayed message is left to the next load.
-            if (number == _bound[priority] && _ready[priority].Count < MaxReady && message.Delay == TimeSpan.Zero)
+            // later update would add the message. So a delayed message, and all after it, are left to the next load.
+            if (number == _bound[priority] && _ready[priority].Count < MaxReady)
             {
                 _bound[priority]++;
-                MessageContent content = message.Content with { EnqueuedAtMs = update.CommittedAtMs };
-                Add(new ReadyMessage(message.Name, null, _bodyBytes < MaxBodyBytes ? content : null));
+                Add(new ReadyMessage(name, null));
             }
         }
     }

@@ -14,6 +14,7 @@ namespace LockService.Recipes.Queues.Enqueueing;
 internal sealed class EnqueueWriter(
     QueueWriter writer,
     QueueStore store,
+    MessageBodyCache bodies,
     DelayTimers delays,
     TtlTimers ttls,
     SharedClock sharedClock,
@@ -96,6 +97,10 @@ internal sealed class EnqueueWriter(
 
         metrics.Enqueued(batch.Messages.Count);
     }
+
+    /// <summary>Keeps the bodies of a committed write for this instance's consumers.</summary>
+    internal void CacheBodies(EnqueueBatch batch, CommitResult result) =>
+        bodies.Add(batch.Tree.Incarnation, batch.Messages, result.CommittedAtMs);
 
     /// <summary>Reads deduplication keys and looks for their messages, all concurrently.</summary>
     /// <returns>Null for each key that does not exist.</returns>

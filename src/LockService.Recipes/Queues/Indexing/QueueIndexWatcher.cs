@@ -20,7 +20,7 @@ namespace LockService.Recipes.Queues.Indexing;
 /// instance serves alone rarely resets its window, and therefore runs mostly without an index. The exception is a blocked
 /// backlog in many segments. Without the index, all deliveries would stall while the window reads these segments one by one.
 /// </para>
-/// <para>Threading: only the dequeue loop calls this class. A background loop applies the events while the index is not in use.</para>
+/// <para>Threading: only the dequeue loop opens and uses the index. A background loop applies the events while the index is not in use.</para>
 /// </remarks>
 internal sealed class QueueIndexWatcher(TtlTimers ttls, QueueStore store, BackgroundWork background, TimeProvider clock)
 {
@@ -116,6 +116,16 @@ internal sealed class QueueIndexWatcher(TtlTimers ttls, QueueStore store, Backgr
         }
     }
 
+    /// <summary>Closes the index if it is open. Thread-safe.</summary>
+    internal void Close()
+    {
+        lock (_gate)
+        {
+            _open?.Watch.Dispose();
+            _open = null;
+        }
+    }
+
     private async Task FollowAsync(PersistentWatch watch)
     {
         while (true)
@@ -155,12 +165,6 @@ internal sealed class QueueIndexWatcher(TtlTimers ttls, QueueStore store, Backgr
             _open.Index.Apply(change);
             _eventsSinceReset++;
         }
-    }
-
-    private void Close()
-    {
-        _open?.Watch.Dispose();
-        _open = null;
     }
 
     private sealed record OpenIndex(ZooKeeperClient Client, PersistentWatch Watch, QueueIndex Index, Deadline ValidUntil);

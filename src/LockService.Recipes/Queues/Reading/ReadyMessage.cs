@@ -8,8 +8,7 @@ namespace LockService.Recipes.Queues.Reading;
 /// </summary>
 /// <param name="Name">The message.</param>
 /// <param name="Delivery">The delivery record; null if the message has never been leased or delayed.</param>
-/// <param name="Content">The content, if it is cached.</param>
-internal readonly record struct ReadyMessage(MessageName Name, VersionedDelivery? Delivery, MessageContent? Content = null)
+internal readonly record struct ReadyMessage(MessageName Name, VersionedDelivery? Delivery)
 {
     /// <summary>Whether the message blocks the other messages of its group.</summary>
     internal bool BlocksGroup => Delivery is { Record.BlocksGroup: true };

@@ -280,6 +280,10 @@ internal sealed record DeliveryRecord : StoredRecord
         }
     }
 
+    /// <summary>Returns about the most that <see cref="ToBytes"/> can need. JSON escapes a character in up to six bytes.</summary>
+    internal int EstimateBytes() =>
+        Math.Min(ExpectedBytes, 128 + (Deliveries ?? []).Sum(past => 64 + (6 * ((past.Owner?.Length ?? 0) + (past.Reason?.Length ?? 0)))));
+
     internal byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, DeliveryRecordJson.Default.DeliveryRecord);
 
     /// <summary>Parses a delivery znode's data; null if it is invalid.</summary>

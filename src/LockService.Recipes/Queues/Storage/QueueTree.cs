@@ -63,6 +63,9 @@ internal readonly record struct QueueTree(string Root, string Name, string Incar
     /// </summary>
     internal string LastAck => Folder(QueueFolder.Leased);
 
+    /// <summary>About the length of a <see cref="Node"/> path, for estimating the size of a write before it is built.</summary>
+    internal int TypicalPathBytes => Root.Length + 96;
+
     /// <summary>Returns the paths of a new incarnation.</summary>
     internal static QueueTree New(string root, string name) => new(root, name, RandomSource.Hex(IncarnationLength));
 

@@ -10,22 +10,23 @@ namespace LockService.Recipes.Queues.Transitions;
 internal sealed class QueueInbox
 {
     private const int MaxUpdates = 1_000;
-    private const int MaxBodyBytes = 4 * 1024 * 1024;
+    private const int MaxEnqueued = 16_000;
 
     private readonly Lock _gate = new();
     private readonly List<QueueUpdate> _updates = [];
     private TaskCompletionSource? _signal;
-    private long _bodyBytes;
-    private bool _isCollecting;
+    private int _enqueued;
+    private volatile bool _isCollecting;
     private bool _hasOverflowed;
 
-    /// <summary>Keeps the updates from now on. Until this call they are dropped, because there is no cache to apply them to.</summary>
-    internal void StartCollecting()
+    /// <summary>
+    /// Whether updates are kept, which is only useful while the queue has consumers at this instance. Dropping an update is safe: the cache
+    /// then detects that change as it does one by another instance.
+    /// </summary>
+    internal bool IsCollecting
     {
-        lock (_gate)
-        {
-            _isCollecting = true;
-        }
+        get => _isCollecting;
+        set => _isCollecting = value;
     }
 
     internal void Post(QueueUpdate update)
@@ -41,10 +42,10 @@ internal sealed class QueueInbox
             _updates.Add(update);
             if (update is QueueUpdate.Enqueued enqueued)
             {
-                _bodyBytes += enqueued.Messages.Sum(message => message.Content.Body.Length);
+                _enqueued += enqueued.Ready.Count;
             }
 
-            if (_hasOverflowed || _updates.Count > MaxUpdates || _bodyBytes > MaxBodyBytes)
+            if (_hasOverflowed || _updates.Count > MaxUpdates || _enqueued > MaxEnqueued)
             {
                 _hasOverflowed = true;
                 _updates.Clear();
@@ -59,7 +60,7 @@ internal sealed class QueueInbox
         {
             QueueUpdate[]? updates = _hasOverflowed ? null : [.. _updates];
             _updates.Clear();
-            _bodyBytes = 0;
+            _enqueued = 0;
             _hasOverflowed = false;
             return updates;
         }

@@ -7,8 +7,8 @@ namespace LockService.Recipes.Queues.Transitions;
 /// <summary>A change of a queue that this instance has written or seen, and that its cache of ready messages has yet to apply.</summary>
 internal closed record QueueUpdate
 {
-    /// <summary>Messages that this instance has enqueued in one write.</summary>
-    internal sealed record Enqueued(string Incarnation, IReadOnlyList<EnqueuedMessage> Messages, long CommittedAtMs) : QueueUpdate;
+    /// <summary>The messages without a delay that this instance has enqueued in one write.</summary>
+    internal sealed record Enqueued(string Incarnation, IReadOnlyList<MessageName> Ready) : QueueUpdate;
 
     /// <summary>A write by this instance that made messages ready or unblocked their groups.</summary>
     /// <param name="Incarnation">The queue's incarnation.</param>

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using LockService.Recipes.Queues;
 using LockService.Recipes.Queues.Dequeueing;
 using LockService.Recipes.Queues.Expiry;
@@ -87,48 +86,14 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
     }
 
     [Fact]
-    public async Task Queued_updates_do_not_retain_bodies_without_bound()
-    {
-        await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
-        await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1), default);
-        ReadyWindow window = await OpenAsync(instance);
-
-        WeakReference[] bodies = [.. Enumerable.Range(1, 100).Select(number => Enqueued(window, number))];
-        GC.Collect();
-
-        Assert.InRange(bodies.Count(body => body.IsAlive), 0, 16);
-        GC.KeepAlive(window);
-    }
-
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    private WeakReference Enqueued(ReadyWindow window, int number)
-    {
-        byte[] body = new byte[256 * 1024];
-        _inbox.Post(
-            new QueueUpdate.Enqueued(
-                window.Tail!.Tree.Incarnation,
-                [new EnqueuedMessage(new MessageName(0, number, 0), new(body, 0, null, null), TimeSpan.Zero, null)],
-                0
-            )
-        );
-        return new WeakReference(body);
-    }
-
-    [Fact]
     public async Task Delayed_enqueue_queued_before_a_reset_does_not_hide_a_message_that_is_ready_by_now()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         string id = (await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1), default))[0];
         string incarnation = id[..QueueTree.IncarnationLength];
         MessageName name = DeliveryId.MessageOf(incarnation, id)!.Value;
-        _inbox.StartCollecting();
-        _inbox.Post(
-            new QueueUpdate.Enqueued(
-                incarnation,
-                [new EnqueuedMessage(name, new(default, 0, null, null), TimeSpan.FromMilliseconds(1), null)],
-                0
-            )
-        );
+        _inbox.IsCollecting = true;
+        _inbox.Post(new QueueUpdate.Enqueued(incarnation, [name with { Number = name.Number + 1 }]));
 
         ReadyWindow window = await OpenAsync(instance);
 
@@ -161,9 +126,8 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
         await instance.Queues.EnqueueAsync("q", TestMessages.Bodies(1), default);
         ReadyWindow window = await OpenAsync(instance);
         Assert.Single(await TakeAsync(instance, window));
-        var enqueued = new EnqueuedMessage(new MessageName(0, 1, 0), new(default, 0, null, null), TimeSpan.Zero, null);
 
-        _inbox.Post(new QueueUpdate.Enqueued("deleted", [enqueued], 0));
+        _inbox.Post(new QueueUpdate.Enqueued("deleted", [new MessageName(0, 1, 0)]));
         _inbox.Post(new QueueUpdate.Returned("deleted", [new ReadyMessage(new MessageName(0, 0, 0), null)], [], long.MaxValue));
         window.CatchUp();
 
@@ -171,22 +135,20 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
     }
 
     [Fact]
-    public async Task Window_caches_at_most_4096_enqueued_messages_and_4_MiB_of_their_bodies()
+    public async Task Window_caches_at_most_4096_enqueued_messages()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);
         await ConfigureAsync(instance.Queues, new QueueSettings());
         ReadyWindow window = await OpenAsync(instance);
-        var content = new MessageContent(new byte[256 * 1024], 0, null, null);
 
         for (int number = 0; number < 5_000; number++)
         {
-            var message = new EnqueuedMessage(new MessageName(0, number, 0), content, TimeSpan.Zero, null);
-            _inbox.Post(new QueueUpdate.Enqueued(window.Tail!.Tree.Incarnation, [message], 0));
+            _inbox.Post(new QueueUpdate.Enqueued(window.Tail!.Tree.Incarnation, [new MessageName(0, number, 0)]));
             window.CatchUp();
         }
 
         List<ReadyMessage> cached = window.Take(5_000, retriesFirst: false, out WindowGap? toLoad);
-        Assert.Equal((4_096, 16), (cached.Count, cached.Count(message => message.Content is not null)));
+        Assert.Equal(4_096, cached.Count);
         Assert.NotNull(toLoad);
     }
 

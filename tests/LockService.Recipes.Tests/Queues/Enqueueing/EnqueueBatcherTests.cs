@@ -2,6 +2,7 @@ using LockService.Recipes.Queues;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
 using LockService.Store;
+using LockService.Store.Commit;
 using Xunit;
 using static LockService.Recipes.Tests.Queues.QueueSteps;
 using static LockService.Recipes.Tests.Queues.TimedMessages;
@@ -26,18 +27,22 @@ public sealed class EnqueueBatcherTests
         });
 
     [Theory]
-    [InlineData(1, 50_000, 270_000)]
-    [InlineData(50, 1, 20_000)]
-    public Task Concurrent_enqueues_are_split_into_writes_of_bounded_size(int messages, int bodyBytes, int maxWriteBytes) =>
+    [InlineData(1, 100_000, 0, WriteQueue.BatchBytes)]
+    [InlineData(100, 1, 0, 200_000)]
+    [InlineData(100, 1, 60, 260_000)]
+    public Task Concurrent_enqueues_are_split_into_writes_of_bounded_size(int messages, int bodyBytes, int delay, int maxWriteBytes) =>
         Scenario.RunAsync(async cluster =>
         {
             VirtualNetwork network = cluster.NewNetwork();
-            await using CoordinationInstance instance = cluster.StartWithoutSweeps(network: network);
-            NewMessage[] batch = [.. Enumerable.Repeat(new NewMessage(new byte[bodyBytes]), messages)];
+            await using CoordinationInstance instance = StartWithClock(cluster, network);
+            NewMessage[] batch =
+            [
+                .. Enumerable.Repeat(new NewMessage(new byte[bodyBytes]) { Delay = TimeSpan.FromSeconds(delay) }, messages),
+            ];
 
-            await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => PutAsync(instance.Queues, batch)));
+            await Task.WhenAll(Enumerable.Range(0, 24).Select(_ => PutAsync(instance.Queues, batch)));
 
-            Assert.InRange(network.LargestRequest, 1, maxWriteBytes);
+            Assert.InRange(network.LargestRequest, maxWriteBytes / 2, maxWriteBytes);
         });
 
     [Fact]

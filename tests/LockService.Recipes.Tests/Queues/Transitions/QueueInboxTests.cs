@@ -12,11 +12,7 @@ public sealed class QueueInboxTests
     [InlineData(true, 1_001, null)]
     public void Inbox_keeps_updates_only_for_a_consumer_and_reports_an_overflow(bool isCollecting, int posted, int? expected)
     {
-        var inbox = new QueueInbox();
-        if (isCollecting)
-        {
-            inbox.StartCollecting();
-        }
+        var inbox = new QueueInbox { IsCollecting = isCollecting };
 
         for (int zxid = 0; zxid < posted; zxid++)
         {
@@ -30,8 +26,7 @@ public sealed class QueueInboxTests
     [Fact]
     public void Return_that_is_newer_than_the_read_is_not_counted()
     {
-        var inbox = new QueueInbox();
-        inbox.StartCollecting();
+        var inbox = new QueueInbox { IsCollecting = true };
 
         inbox.Post(new QueueUpdate.Returned("incarnation", [], [], Zxid: 2));
         inbox.Post(new QueueUpdate.Returned("incarnation", [], [], Zxid: 3));

@@ -144,7 +144,7 @@ internal sealed class Caller(Scheduler scheduler, Machine outside, Func<IReadOnl
         {
             return await call();
         }
-        catch (Exception e) when (e is StoreUnavailableException or DrainingException)
+        catch (Exception e) when (e is StoreUnavailableException or DrainingException or OverloadedException)
         {
             return new Response<T>(Response<T>.Unavailable);
         }

@@ -1,0 +1,40 @@
+using LockService.Store.Commit;
+using LockService.Store.Reads;
+using LockService.Store.Requests;
+using LockService.Store.Sessions;
+
+namespace LockService.Recipes.Queues.Dequeueing;
+
+/// <summary>Bounds the size of a write that leases messages, and the messages that this instance is leasing at a time. Thread-safe.</summary>
+/// <remarks>
+/// If every queue sent its write at once, an overloaded instance would commit the writes after their deadlines. Their messages would then be
+/// leased to clients that have received an error, and would use up deliveries without being processed. So a write first waits for a
+/// <em>place</em>, and its deadline starts only then. A place counts the messages that were found, because most dequeues ask for more.
+/// </remarks>
+internal sealed class LeasingLimiter(RequestSizeLimit sizeLimit, BatchedReads reads)
+{
+    /// <summary>The most messages that one write can lease.</summary>
+    internal const int MaxMessagesOfWrite = WriteQueue.LargeBatchOperations / LeasingCost.OperationsOfMessage;
+
+    /// <summary>The total weight of all places: about as many small messages as the pipelines for large writes send in one round trip.</summary>
+    internal const int Capacity = 1_400;
+
+    private const int MaxBodyBytesOfWrite = 16 * 1024 * 1024;
+
+    /// <summary>Bodies add to a place's weight, so that those of all places together can be read in this many round trips.</summary>
+    private const int RepliesInProgress = 8;
+
+    private readonly FairLimiter _places = new(Capacity);
+
+    /// <summary>Whether several requests may share a write of this cost, in a place of the given weight.</summary>
+    internal bool Fits(LeasingCost cost, int weight) =>
+        cost.Operations <= WriteQueue.LargeBatchOperations
+        && cost.WriteBytes <= Math.Min(WriteQueue.BatchBytes, sizeLimit.SharedWriteBytes)
+        && cost.BodyBytes <= MaxBodyBytesOfWrite
+        && WeightOf(cost) <= weight;
+
+    /// <inheritdoc cref="FairLimiter.Request" path="/summary"/>
+    internal LimiterSlot RequestPlace(string client, LeasingCost cost) => _places.Request(client, WeightOf(cost));
+
+    private int WeightOf(LeasingCost cost) => cost.Messages + (int)(cost.BodyBytes * Capacity / RepliesInProgress / reads.MaxReplyBytes);
+}
