@@ -102,6 +102,30 @@ public sealed class WriteIsolationTests
             }
         });
 
+    /// <summary>The ack is sent four round trips before the lease ends, and waits behind other consumers' acks for ten.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Ack_or_nack_that_waits_in_a_backlog_is_not_overtaken_by_the_expiry_of_its_leases(bool isNack) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = (await StartAsync(cluster, count: 1))[0];
+            await EnqueueAsync(instance, "q", 30);
+            TimeSpan lease = TimeSpan.FromSeconds(1);
+            IReadOnlyList<LeasedMessage> messages = await instance.Queues.DequeueAsync("q", 30, lease, lease, null, default);
+            string[] leases = [.. messages.Select(message => message.LeaseId)];
+            await cluster.PassAsync(lease - (4 * s_roundTrip));
+            RequestContext.Current = new("consumers") { Class = RequestClass.Ack };
+            Task backlog = FormBacklogAsync(instance, operations: 1, ManyBytes, batches: 30);
+
+            Assert.Empty(
+                await (
+                    isNack ? instance.Queues.NackAsync("q", leases, TimeSpan.Zero, default) : instance.Queues.AckAsync("q", leases, default)
+                )
+            );
+            await backlog;
+        });
+
     /// <summary>Each of the 4,000 leases is a small write of a holder. In one pipeline, they would take 10 round trips.</summary>
     [Fact]
     public Task Renewal_extension_and_handover_wait_for_a_quarter_of_the_writes_of_large_batch_renewals() =>

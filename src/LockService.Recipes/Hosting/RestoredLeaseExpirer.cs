@@ -56,7 +56,7 @@ internal sealed partial class RestoredLeaseExpirer(CoordinationInstance instance
         string backlogs = QueueTree.Backlogs(root);
         foreach (string queue in await _store.GetNamesAsync(backlogs, cancellationToken))
         {
-            await ExpireBelowAsync($"{backlogs}/{queue}/deliveries", depth: 2, instance.Get<DeliveryLifecycle>(), cancellationToken);
+            await ExpireBelowAsync($"{backlogs}/{queue}/deliveries", depth: 2, instance.Get<DeliveryExpiryHandler>(), cancellationToken);
         }
     }
 

@@ -79,14 +79,14 @@ internal sealed class ConsumerRequestHandler(
 
     /// <inheritdoc cref="QueueRecipe.AckAsync" path="/summary"/>
     internal Task<IReadOnlyList<string>> AckAsync(LocalQueue queue, IReadOnlyList<string> leaseIds, CancellationToken cancellationToken) =>
-        operations.EndAsync(queue.TailCache, leaseIds, (_, _) => null, NewDeadline(), cancellationToken);
+        operations.EndAsync(queue.TailCache, leaseIds, _ => Task.CompletedTask, (_, _) => null, NewDeadline(), cancellationToken);
 
     /// <inheritdoc cref="QueueRecipe.EnlistAck" path="/summary"/>
     internal AckParticipant EnlistAck(LocalQueue queue, IReadOnlyList<string> leaseIds) =>
         operations.NewParticipant(queue.TailCache, leaseIds);
 
     /// <inheritdoc cref="QueueRecipe.NackAsync" path="/summary"/>
-    internal async Task<IReadOnlyList<string>> NackAsync(
+    internal Task<IReadOnlyList<string>> NackAsync(
         LocalQueue queue,
         IReadOnlyList<string> leaseIds,
         DeliveryEnd outcome,
@@ -95,26 +95,30 @@ internal sealed class ConsumerRequestHandler(
         CancellationToken cancellationToken
     )
     {
-        // Read the current settings, because another instance may have changed the backoff or the maximum deliveries.
-        VersionedTail? tail = await queue.TailCache.ReadAndCacheAsync(NewDeadline());
-        TimeSpan? backoff = outcome == DeliveryEnd.Failed ? tail?.Record.Settings.Backoff : null;
-        if ((delay ?? backoff) > TimeSpan.Zero)
-        {
-            await sharedClock.EnsureSynchronizedAsync(cancellationToken);
-        }
-
         // Omit the reason from the delivery history if the store is nearly full. The quotas never reject a nack, so they could not stop
         // this optional text from using up the remaining capacity.
         reason = quotas.IsNearlyFull ? null : reason;
         TimeSpan postponement = outcome == DeliveryEnd.Released ? delay.GetValueOrDefault() : TimeSpan.Zero;
-        return await operations.EndAsync(
+        return operations.EndAsync(
             queue.TailCache,
             leaseIds,
+            PrepareAsync,
             (leased, settings) =>
                 leased.Ended(settings, outcome, reason, delay, sharedClock.Latest).Postponed(postponement, sharedClock.WallMs),
             NewDeadline(),
             cancellationToken
         );
+
+        async Task PrepareAsync(Deadline deadline)
+        {
+            // Read the current settings, because another instance may have changed the backoff or the maximum deliveries.
+            VersionedTail? tail = await queue.TailCache.ReadAndCacheAsync(deadline);
+            TimeSpan? backoff = outcome == DeliveryEnd.Failed ? tail?.Record.Settings.Backoff : null;
+            if ((delay ?? backoff) > TimeSpan.Zero)
+            {
+                await sharedClock.EnsureSynchronizedAsync(cancellationToken);
+            }
+        }
     }
 
     /// <inheritdoc cref="QueueRecipe.ExtendAsync" path="/summary"/>

@@ -38,6 +38,24 @@ public sealed class ConsumerRequestHandlerTests(ZooKeeperFixture zookeeper) : IC
         });
 
     [Fact]
+    public Task Replayed_dequeue_returns_messages_beyond_the_maximum_hold_with_a_full_lease_that_cannot_be_extended() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            QueueRecipe queues = cluster.Start().Queues;
+            await QueueSteps.ConfigureAsync(queues, new QueueSettings { MaxHold = TimeSpan.FromSeconds(1) });
+            await queues.EnqueueAsync("q", TestMessages.Bodies(1), default);
+            LeasedMessage first = Assert.Single(await DequeueAsync(queues, "k", s_lease));
+            await cluster.PassAsync(s_lease / 2);
+
+            LeasedMessage again = Assert.Single(await DequeueAsync(queues, "k", s_lease));
+
+            Assert.Equal(Shown(first), Shown(again));
+            await cluster.PassAsync(s_lease * 0.9);
+            Assert.Equal([again.LeaseId], (await queues.ExtendAsync("q", [again.LeaseId], null, default)).OutOfTime);
+            Assert.Empty(await queues.AckAsync("q", [again.LeaseId], default));
+        });
+
+    [Fact]
     public async Task Replayed_dequeue_omits_ended_leases_and_shortens_none()
     {
         await using TestInstance instance = await TestInstance.StartAsync(zookeeper);

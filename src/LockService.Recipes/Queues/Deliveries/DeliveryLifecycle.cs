@@ -1,15 +1,12 @@
-using LockService.Recipes.Leases.Tracking;
 using LockService.Recipes.Queues.Expiry;
 using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Queues.Transitions;
 using LockService.Store.Commit;
-using LockService.Store.Instances;
-using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Queues.Deliveries;
 
-/// <summary>Writes the state transitions of messages, starts the timers that their new states need, and expires leases.</summary>
+/// <summary>Writes the state transitions of messages, and starts the timers that their new states need.</summary>
 /// <remarks>
 /// Each kind of timer starts only the kinds after it: the end of a lease may start a delay, the end of a delay leaves a message that only
 /// has a TTL, and the end of a TTL deletes the message. So <see cref="DelayTimers"/> and <see cref="TtlTimers"/> are below this class, and
@@ -21,36 +18,9 @@ internal sealed class DeliveryLifecycle(
     DeliveryExpiryTracker expiryTracker,
     DelayTimers delays,
     TtlTimers ttls,
-    QueueStore store,
-    SharedClock sharedClock
-) : IExpiryHandler
+    QueueStore store
+)
 {
-    ExpiryCategory IExpiryHandler.Category => ExpiryCategory.Message;
-
-    public TimeSpan? ReadTtl(NodeData node) =>
-        DeliveryRecord.Parse(node.Data) is { State: DeliveryState.Leased } record ? TimeSpan.FromMilliseconds(record.LeaseMs) : null;
-
-    /// <summary>Called when a message's lease has expired.</summary>
-    public async Task ExpireAsync(ZooKeeperClient client, string path, NodeData node, CancellationToken cancellationToken)
-    {
-        var found = await store.FindDeliveryAsync(client, path, node.Stat.Version, DeliveryState.Leased, cancellationToken);
-        if (found is not (VersionedTail tail, VersionedDelivery leased))
-        {
-            return;
-        }
-
-        // An expiry does not wait for the shared clock. This instance times the backoff itself, and the due time serves only an instance that
-        // takes over the timer.
-        DeliveryRecord ended = leased.Record.Ended(
-            tail.Record.Settings,
-            DeliveryEnd.Expired,
-            reason: null,
-            delay: null,
-            sharedClock.Latest
-        );
-        await TryCommitAsync(tail.Tree, [new DeliveryTransition(leased, ended).OrRemovalIfExpired(sharedClock.Now)], cancellationToken);
-    }
-
     /// <summary>Starts tracking the expiry of a lease that was granted or read.</summary>
     internal void Observe(string path, int version, DeliveryRecord record) => expiryTracker.Track(path, version, record);
 

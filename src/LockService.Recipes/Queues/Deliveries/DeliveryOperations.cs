@@ -29,28 +29,54 @@ internal sealed class DeliveryOperations(
 {
     private readonly HolderRequestQueue<Outcome> _queue = new(options, clock);
 
+    private enum Change
+    {
+        /// <summary>An ack or a nack.</summary>
+        End,
+
+        Extension,
+
+        /// <summary>
+        /// The restart of a resent dequeue's leases. <see cref="QueueSettings.MaxHold"/> does not prevent it, because the consumer has not
+        /// received the messages yet, and counts the lease from its resent request.
+        /// </summary>
+        Replay,
+    }
+
     /// <summary>
     /// Ends leases: replaces the delivery record of each leased message with the result of <paramref name="next"/>, or deletes the message
-    /// if that result is null.
+    /// if that result is null. <paramref name="prepare"/> runs first, when the expiry of the leases already waits for this request.
     /// </summary>
     /// <returns>The leases that had already ended, in the order given.</returns>
     internal async Task<IReadOnlyList<string>> EndAsync(
         QueueTailCache tailCache,
         IReadOnlyList<string> leaseIds,
+        Func<Deadline, Task> prepare,
         Func<DeliveryRecord, QueueSettings, DeliveryRecord?> next,
         Deadline deadline,
         CancellationToken cancellationToken
     )
     {
-        Outcome outcome = await EnqueueAsync(
-            tailCache,
-            leaseIds,
-            sharedTerms: null,
-            (wanted, until) => ChangeAsync(tailCache, wanted, next, isExtension: false, until, cancellationToken),
-            deadline,
-            cancellationToken
-        );
+        Outcome outcome = await EnqueueAsync(leaseIds, sharedTerms: null, WriteAsync, deadline, cancellationToken);
         return outcome.Lost(leaseIds);
+
+        async Task<Outcome> WriteAsync(DeliveryId[] wanted, Deadline until)
+        {
+            await prepare(until);
+            return await ChangeAsync(tailCache, wanted, next, Change.End, until, cancellationToken);
+        }
+    }
+
+    /// <summary>Runs work that changes a lease, after the requests for that lease which this instance is already serving.</summary>
+    internal Task RunAfterRequestsAsync(DeliveryId lease, Func<Task> work, CancellationToken cancellationToken)
+    {
+        return _queue.RunAsync([lease.ToLeaseId()], terms: null, RunAsync, store.NewDeadline(), cancellationToken);
+
+        async Task<Outcome> RunAsync(Deadline deadline)
+        {
+            await work();
+            return new Outcome([], []);
+        }
     }
 
     /// <summary>Creates the participant through which a transaction on several resources can acknowledge any of these leases.</summary>
@@ -78,26 +104,12 @@ internal sealed class DeliveryOperations(
         IReadOnlyList<string> leaseIds,
         TimeSpan atLeast,
         Deadline deadline,
-        CancellationToken cancellationToken = default
+        CancellationToken cancellationToken
     )
     {
-        Outcome outcome = await EnqueueAsync(tailCache, leaseIds, atLeast, WriteAsync, deadline, cancellationToken);
+        Outcome outcome = await RestartAsync(tailCache, leaseIds, atLeast, Change.Extension, deadline, cancellationToken);
         IReadOnlyList<string> lost = outcome.Lost(leaseIds);
         return new ExtendResult(lost, [.. lost.Where(leaseId => DeliveryId.Parse(leaseId) is { } id && outcome.OutOfTime.Contains(id))]);
-
-        Task<Outcome> WriteAsync(DeliveryId[] wanted, Deadline until) =>
-            ChangeAsync(
-                tailCache,
-                wanted,
-                (leased, settings) =>
-                    leased.WithStartOfHold(settings, sharedClock.Latest) with
-                    {
-                        LeaseMs = Math.Max(leased.LeaseMs, (long)atLeast.TotalMilliseconds),
-                    },
-                isExtension: true,
-                until,
-                CancellationToken.None
-            );
     }
 
     /// <summary>
@@ -111,8 +123,8 @@ internal sealed class DeliveryOperations(
         Deadline deadline
     )
     {
-        (IReadOnlyList<string> lost, _) = await ExtendAsync(tailCache, leaseIds, lease, deadline);
-        DeliveryId[] held = [.. leaseIds.Except(lost).Select(DeliveryId.Parse).OfType<DeliveryId>()];
+        Outcome restarted = await RestartAsync(tailCache, leaseIds, lease, Change.Replay, deadline, CancellationToken.None);
+        DeliveryId[] held = Array.FindAll(Parse(leaseIds), restarted.Changed.Contains);
         if (held.Length == 0 || tailCache.Tail is not { } tail)
         {
             return [];
@@ -136,20 +148,44 @@ internal sealed class DeliveryOperations(
         return messages;
     }
 
-    /// <summary>Queues a change behind the earlier ones of its leases. Waiting changes with equal terms share one write.</summary>
-    private Task<Outcome> EnqueueAsync(
+    private Task<Outcome> RestartAsync(
         QueueTailCache tailCache,
         IReadOnlyList<string> leaseIds,
-        TimeSpan? sharedTerms,
+        TimeSpan atLeast,
+        Change change,
+        Deadline deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        // The terms name the queue, because a lease id that is sent to the wrong queue has a different result.
+        return EnqueueAsync(leaseIds, (tailCache.Name, atLeast, change), WriteAsync, deadline, cancellationToken);
+
+        Task<Outcome> WriteAsync(DeliveryId[] wanted, Deadline until) =>
+            ChangeAsync(
+                tailCache,
+                wanted,
+                (leased, settings) =>
+                    leased.WithStartOfHold(settings, sharedClock.Latest) with
+                    {
+                        LeaseMs = Math.Max(leased.LeaseMs, (long)atLeast.TotalMilliseconds),
+                    },
+                change,
+                until,
+                CancellationToken.None
+            );
+    }
+
+    /// <summary>Queues a change behind the earlier ones of its leases. Waiting changes with equal terms share one write.</summary>
+    private Task<Outcome> EnqueueAsync(
+        IReadOnlyList<string> leaseIds,
+        object? sharedTerms,
         Func<DeliveryId[], Deadline, Task<Outcome>> change,
         Deadline deadline,
         CancellationToken cancellationToken
     )
     {
-        // The keys name the queue, because a lease id that is sent to the wrong queue has a different result.
         DeliveryId[] wanted = Parse(leaseIds);
-        string pointer = tailCache.Pointer;
-        string[] keys = [.. wanted.Select(id => $"{pointer}/{id.ToLeaseId()}")];
+        string[] keys = Array.ConvertAll(wanted, id => id.ToLeaseId());
         return _queue.RunAsync(keys, sharedTerms, until => change(wanted, until), deadline, cancellationToken);
     }
 
@@ -157,11 +193,12 @@ internal sealed class DeliveryOperations(
         QueueTailCache tailCache,
         DeliveryId[] wanted,
         Func<DeliveryRecord, QueueSettings, DeliveryRecord?> next,
-        bool isExtension,
+        Change change,
         Deadline deadline,
         CancellationToken cancellationToken
     )
     {
+        bool isExtension = change != Change.End;
         return transactions.ChangeMessagesAsync(
             tailCache.Pointer,
             isFirstAttempt => PlanAsync(useCache: isFirstAttempt),
@@ -181,7 +218,7 @@ internal sealed class DeliveryOperations(
             if (isExtension)
             {
                 int heldCount = held.Count;
-                (held, outOfTime) = await SelectExtendableAsync(held, tail.Record.Settings, cancellationToken);
+                (held, outOfTime) = await SelectExtendableAsync(held, tail.Record.Settings, change, cancellationToken);
                 if (useCache && held.Count < heldCount)
                 {
                     // The limit may have been raised, and a rejection has no write whose check would reveal that.
@@ -217,6 +254,7 @@ internal sealed class DeliveryOperations(
     private async Task<(IReadOnlyDictionary<DeliveryId, VersionedDelivery> Extendable, DeliveryId[] OutOfTime)> SelectExtendableAsync(
         IReadOnlyDictionary<DeliveryId, VersionedDelivery> held,
         QueueSettings settings,
+        Change change,
         CancellationToken cancellationToken
     )
     {
@@ -227,7 +265,7 @@ internal sealed class DeliveryOperations(
         }
 
         long now = sharedClock.Now;
-        DeliveryId[] outOfTime = [.. held.Keys.Where(id => held[id].Record.IsOverdue(settings, now))];
+        DeliveryId[] outOfTime = [.. held.Keys.Where(id => change == Change.Extension && held[id].Record.IsOverdue(settings, now))];
         return (held.Where(lease => !lease.Key.Message.HasExpired(now) && !outOfTime.Contains(lease.Key)).ToDictionary(), outOfTime);
     }
 

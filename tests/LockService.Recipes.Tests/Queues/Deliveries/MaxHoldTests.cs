@@ -119,7 +119,7 @@ public sealed class MaxHoldTests
         });
 
     [Fact]
-    public Task Overdue_lease_is_not_extended_or_replayed_but_can_be_settled_and_does_not_affect_younger_ones() =>
+    public Task Overdue_lease_is_not_extended_but_can_be_replayed_and_settled_and_does_not_affect_younger_ones() =>
         Scenario.RunAsync(async cluster =>
         {
             QueueRecipe queues = cluster.Start().Queues;
@@ -132,7 +132,7 @@ public sealed class MaxHoldTests
             ExtendResult extended = await queues.ExtendAsync("q", [.. old, .. young, "unknown"], null, default);
             Assert.Equal([.. old, "unknown"], extended.Lost);
             Assert.Equal(old, extended.OutOfTime);
-            Assert.Empty(await DequeueAsync());
+            Assert.Equal(old, (await DequeueAsync()).Select(message => message.LeaseId));
             Assert.Empty(await queues.AckAsync("q", [old[0]], default));
             Assert.Empty(await queues.NackAsync("q", [old[1], .. young], null, default, "Cancelled."));
             Assert.Equal($"{RanOutOfTime} Cancelled.", (await queues.Messages.FindAsync("q", ids[1], default))!.Deliveries[0].Reason);
