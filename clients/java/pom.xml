@@ -29,15 +29,16 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <jackson.version>2.21.4</jackson.version>
-    <annotations.version>26.0.2</annotations.version>
-    <junit.version>5.14.2</junit.version>
-    <compiler-plugin.version>3.14.1</compiler-plugin.version>
-    <jar-plugin.version>3.4.2</jar-plugin.version>
-    <javadoc-plugin.version>3.11.3</javadoc-plugin.version>
-    <resources-plugin.version>3.3.1</resources-plugin.version>
-    <source-plugin.version>3.3.1</source-plugin.version>
-    <surefire-plugin.version>3.5.4</surefire-plugin.version>
+    <!-- The latest Jackson 2. Jackson 3 moves ObjectMapper, JsonNode and TypeReference, which are in our API, to other packages. -->
+    <jackson.version>2.23.0</jackson.version>
+    <annotations.version>26.1.0</annotations.version>
+    <junit.version>6.1.3</junit.version>
+    <compiler-plugin.version>3.16.0</compiler-plugin.version>
+    <jar-plugin.version>3.5.1</jar-plugin.version>
+    <javadoc-plugin.version>3.12.0</javadoc-plugin.version>
+    <resources-plugin.version>3.5.0</resources-plugin.version>
+    <source-plugin.version>3.4.0</source-plugin.version>
+    <surefire-plugin.version>3.6.1</surefire-plugin.version>
   </properties>
 
   <dependencies>
