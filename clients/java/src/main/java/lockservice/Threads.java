@@ -21,7 +21,7 @@ import org.jetbrains.annotations.Nullable;
  * sees the application's classes.
  */
 final class Threads {
-    static final System.Logger LOG = System.getLogger("lockservice");
+    static final System.Logger LOG = new ShutdownSafeLogger(System.getLogger("lockservice"));
 
     private static final AtomicInteger NUMBERS = new AtomicInteger();
 

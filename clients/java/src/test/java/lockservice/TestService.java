@@ -57,6 +57,11 @@ abstract class TestService {
 
     /** Runs another JVM with a shell's usual limit of 1,024 open files, and expects it to succeed. */
     static void runJava(String... arguments) throws Exception {
+        runJava(0, arguments);
+    }
+
+    /** Like {@link #runJava(String...)}, but expects this exit code, and returns the output. */
+    static String runJava(int exitCode, String... arguments) throws Exception {
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         List<String> command = new ArrayList<>(List.of("sh", "-c", "ulimit -n 1024 && exec \"$@\"", "sh"));
         command.addAll(List.of(java, "-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path")));
@@ -64,7 +69,8 @@ abstract class TestService {
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         try {
             Future<String> output = inThread(() -> String.join("\n", process.inputReader().lines().toList())).result();
-            assertEquals(0, process.waitFor(), output.get());
+            assertEquals(exitCode, process.waitFor(), output.get());
+            return output.get();
         } finally {
             process.destroyForcibly();
         }
