@@ -7,6 +7,7 @@ import (
 	"errors"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -34,7 +35,7 @@ type ConfigValue struct {
 	// Body has the bytes that were stored.
 	Body        []byte
 	ContentType string
-	// ETag identifies this version. Pass it to [Config.Put] to write only if the value has not changed since this version.
+	// ETag identifies this version. Pass it to [Config.PutIf] to write only if the value has not changed since this version.
 	ETag string
 }
 
@@ -53,10 +54,8 @@ func (c *Config) GetVersion(ctx context.Context, version int64) (ConfigValue, er
 	return c.fetch(ctx, c.get(0, "version", strconv.FormatInt(version, 10)))
 }
 
-// ConfigOptions configures [Config.Put].
+// ConfigOptions configures [Config.Put] and [Config.PutIf].
 type ConfigOptions struct {
-	// ETag makes Put fail with [ErrPreconditionFailed] unless the current value has this tag.
-	ETag string
 	// IfNone makes Put fail with [ErrPreconditionFailed] if the key exists.
 	IfNone bool
 	// Lease binds the key to a lease, so that it is deleted when the lease ends.
@@ -67,6 +66,19 @@ type ConfigOptions struct {
 
 // Put stores a []byte as raw bytes, and any other value as JSON.
 func (c *Config) Put(ctx context.Context, value any, options ...*ConfigOptions) (ConfigState, error) {
+	return c.store(ctx, value, "", options)
+}
+
+// PutIf is like [Config.Put], but fails with [ErrPreconditionFailed] unless the current value has the given [ConfigValue.ETag].
+// An empty tag is an error.
+func (c *Config) PutIf(ctx context.Context, etag string, value any, options ...*ConfigOptions) (ConfigState, error) {
+	if strings.TrimSpace(etag) == "" {
+		return ConfigState{}, errors.New("lockservice: the ETag is empty; to create a key, use Put with the option IfNone")
+	}
+	return c.store(ctx, value, etag, options)
+}
+
+func (c *Config) store(ctx context.Context, value any, etag string, options []*ConfigOptions) (ConfigState, error) {
 	o, err := optionsOf(options)
 	if err != nil {
 		return ConfigState{}, err
@@ -75,7 +87,7 @@ func (c *Config) Put(ctx context.Context, value any, options ...*ConfigOptions) 
 	if o.Lease != nil {
 		query = append(query, "leaseId", o.Lease.ID())
 	}
-	call := write(http.MethodPut, withQuery(c.path(), query...), value, 0).with("If-Match", o.ETag)
+	call := write(http.MethodPut, withQuery(c.path(), query...), value, 0).with("If-Match", etag)
 	if o.IfNone {
 		call = call.with("If-None-Match", "*")
 	}

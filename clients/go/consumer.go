@@ -52,9 +52,13 @@ type ConsumeOptions struct {
 // a crash, so make the handler idempotent. The errors of [ReleaseMessage] and [RejectMessage], even if wrapped, choose other outcomes.
 //
 // The handler's context has the values of ctx but does not end with it, so that a shutdown lets the handler finish. It ends with the cause
-// [ErrLeaseLost] if the message's lease is lost. The message is then redelivered even if the handler returns nil, and OnError receives
-// [ErrLeaseLost]. A handler that gives up early for any other reason, such as a shutdown, must return an error. If the handler
-// acknowledges its message in a transaction, its context ends with the cause [ErrReleased].
+// [ErrLeaseLost] if the message's lease is lost. Whatever the handler then returns, the message is redelivered after its lease has expired,
+// and OnError receives the handler's own error or [ErrLeaseLost]. A handler that gives up early for any other reason, such as a shutdown,
+// must return an error. If the handler acknowledges its message in a transaction, its context ends with the cause [ErrReleased].
+//
+// A handler that outlasts [QueueSettings.MaxHold] runs out of time, and loses its lease. It keeps its slot until it returns, and Consume
+// starts no second handler for its message meanwhile. If it still runs 60 s later, it is stuck, which is logged. When stuck handlers hold
+// all slots, Consume returns an error without waiting for them. End the process then, because nothing else can stop a goroutine.
 func (q *Queue) Consume(ctx context.Context, handle func(context.Context, *Message) error, options ...*ConsumeOptions) error {
 	o, err := optionsOf(options)
 	if err != nil {
@@ -86,8 +90,8 @@ func (q *Queue) Consume(ctx context.Context, handle func(context.Context, *Messa
 		}
 	}
 	c := &consumer{queue: q, handle: handle, options: o, busy: make(chan struct{}, o.Concurrency)}
-	c.renewer = newRenewer(maxMessagesPerRequest, func(ids []string, resendAt time.Duration) (expiries, error) {
-		return q.extend(ids, o.Lease, func(call call) (response, error) { return q.client.requester.sendRenewal(call, resendAt) })
+	c.renewer = newRenewer(maxMessagesPerRequest, func(leases []*Lease, resendAt time.Duration) (expiries, error) {
+		return q.extend(leases, o.Lease, func(call call) (response, error) { return q.client.requester.sendRenewal(call, resendAt) })
 	})
 	defer q.client.consumers.begin()()
 	return runLoop(ctx, q.client.closing.Done(), c.run)
@@ -99,16 +103,22 @@ type consumer struct {
 	handle  func(context.Context, *Message) error
 	options ConsumeOptions
 	renewer *renewer
+	// acker and overtime are created by run.
+	acker    *acker
+	overtime *overtime
 	// busy is a semaphore with one element for each reserved handler slot.
 	busy chan struct{}
+	// unsettled counts the messages for which a stopping consumer waits.
+	unsettled sync.WaitGroup
 }
 
 func (c *consumer) run(ctx context.Context) error {
-	var handlers sync.WaitGroup
-	defer handlers.Wait()
+	defer c.unsettled.Wait()
 	// A permanent error also stops the consumer, so the handlers must see the context end in that case too.
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
+	c.acker = &acker{queue: c.queue, stopping: ctx.Done(), inFlightTime: ackInFlightTime}
+	c.overtime = newOvertime(c.queue, c.options.Concurrency, ctx.Done())
 	for {
 		slots, err := c.reserveSlots(ctx)
 		if err != nil {
@@ -119,11 +129,15 @@ func (c *consumer) run(ctx context.Context) error {
 			return err
 		}
 		for _, message := range messages {
-			c.renewer.add(message.lease)
-			handlers.Add(1)
-			go c.process(ctx, message, handlers.Done)
+			c.unsettled.Add(1)
+			if firstEnded := c.overtime.handlerOf(message.MessageID); firstEnded != nil {
+				go c.keep(ctx, message, firstEnded)
+			} else {
+				slots--
+				go c.process(ctx, message)
+			}
 		}
-		for i := len(messages); i < slots; i++ {
+		for ; slots > 0; slots-- {
 			<-c.busy
 		}
 	}
@@ -134,6 +148,8 @@ func (c *consumer) reserveSlots(ctx context.Context) (int, error) {
 	select {
 	case <-ctx.Done():
 		return 0, ctx.Err()
+	case <-c.overtime.allStuck:
+		return 0, c.overtime.reportFailure()
 	case c.busy <- struct{}{}:
 	}
 	for count := 1; count < maxMessagesPerRequest; count++ {
@@ -146,31 +162,40 @@ func (c *consumer) reserveSlots(ctx context.Context) (int, error) {
 	return maxMessagesPerRequest, nil
 }
 
-// process runs the handler and settles the message. It calls done once the message is settled, or when a stopping consumer must no longer
-// wait for the handler. The lease is extended even then, so that no other consumer gets the message while the handler runs.
-func (c *consumer) process(ctx context.Context, message *Message, done func()) {
+// keep holds a redelivery whose first handler ran out of time and is still running. A second handler would probably hang too, so that one
+// message would take all slots. An immediate nack would pass the message on to the other consumers.
+func (c *consumer) keep(ctx context.Context, message *Message, firstEnded <-chan struct{}) {
+	defer c.unsettled.Done()
+	c.renewer.add(message.lease)
+	defer c.renewer.remove(message.lease)
+	select {
+	case <-firstEnded:
+	case <-message.lease.Context(ctx).Done():
+	}
+	if message.Check() == nil {
+		c.nack(ctx.Done(), message, ReleaseMessage(0))
+	}
+}
+
+// process runs the handler and settles the message. The lease is extended even after a stopping consumer has given up waiting for the
+// handler, so that no other consumer gets the message while the handler runs.
+func (c *consumer) process(ctx context.Context, message *Message) {
 	var once sync.Once
-	defer once.Do(done)
+	stopWaiting := func() { once.Do(c.unsettled.Done) }
+	defer stopWaiting()
 	leases := c.queue.client.leases
 	leases.handled.Store(message.LeaseID(), message.lease)
 	defer leases.handled.Delete(message.LeaseID())
-	defer c.renewer.remove(message.lease)
+	if ctx.Err() != nil || c.queue.client.closing.Err() != nil || message.Check() != nil {
+		c.nack(ctx.Done(), message, ReleaseMessage(0))
+		<-c.busy
+		return
+	}
 
-	running, markEnded := context.WithCancel(context.Background())
-	go func() {
-		select {
-		case <-running.Done():
-		case <-ctx.Done():
-			if sleep(running, c.options.ShutdownTimeout) == nil {
-				_ = message.lease.end(ErrStopped)
-				if sleep(running, cancellationTime) == nil {
-					const format = "lockservice: the handler of message %s of queue %q is still running; it must return when its context ends"
-					leases.requester.logger.Printf(format, message.MessageID, c.queue.name)
-					once.Do(done)
-				}
-			}
-		}
-	}()
+	running, markEnded := c.overtime.track(message)
+	c.renewer.add(message.lease)
+	defer c.renewer.remove(message.lease)
+	go c.enforceShutdown(ctx, running, message, stopWaiting)
 
 	// The message is settled in a deferred function, so that it is also returned if the handler panics.
 	failure := errHandlerAborted
@@ -184,19 +209,34 @@ func (c *consumer) process(ctx context.Context, message *Message, done func()) {
 		}
 		<-c.busy
 	}()
-	if ctx.Err() != nil || c.queue.client.closing.Err() != nil || message.Check() != nil {
-		failure = ReleaseMessage(0)
+	failure = printable(callWork(func() error { return c.handle(message.lease.Context(withoutCancel{ctx}), message) }))
+}
+
+// enforceShutdown cancels a handler that outlasts the shutdown timeout, and calls stopWaiting if the consumer must end without the handler.
+func (c *consumer) enforceShutdown(ctx, running context.Context, message *Message, stopWaiting func()) {
+	select {
+	case <-running.Done():
+		return
+	case <-ctx.Done():
+	}
+	if isDone(c.overtime.allStuck) {
+		stopWaiting()
 		return
 	}
-	failure = printable(callWork(func() error { return c.handle(message.lease.Context(withoutCancel{ctx}), message) }))
-	// A handler may react to its cancelled context by returning nil early. The context is cancelled while a fifth of the lease still
-	// remains, so the service would accept an ack and delete the unfinished message. A handler may also mistake the cancellation for a
-	// fault of the message, and reject it.
-	if (failure == nil || errors.Is(failure, errRejected)) && errors.Is(message.Check(), ErrLeaseLost) {
-		failure = fmt.Errorf("the handler finished too late: %w", message.Check())
+	if sleep(running, c.options.ShutdownTimeout) != nil {
+		return
+	}
+	if message.Check() == nil {
+		_ = message.lease.end(ErrStopped)
+	}
+	if sleep(running, cancellationTime) == nil {
+		const format = "lockservice: the handler of message %s of queue %q is still running; it must return when its context ends"
+		c.queue.client.requester.logger.Printf(format, message.MessageID, c.queue.name)
+		stopWaiting()
 	}
 }
 
+// settle sends the result of a handler that has ended.
 func (c *consumer) settle(stopping <-chan struct{}, message *Message, failure error) {
 	if message.lease.wasReleased() {
 		// The handler has settled the message itself, for example in a transaction.
@@ -205,49 +245,76 @@ func (c *consumer) settle(stopping <-chan struct{}, message *Message, failure er
 		}
 		return
 	}
-	if errors.Is(message.Check(), ErrStopped) {
-		failure = ErrStopped
+	ended := message.Check()
+	if failure == nil {
+		ended = message.lease.beginAck()
 	}
-	ctx, giveUp := context.WithCancel(context.Background())
-	defer giveUp()
-	go func(ctx context.Context) {
-		select {
-		case <-stopping:
-			_ = sleep(ctx, stoppingTimeout)
-			giveUp()
-		case <-ctx.Done():
+	switch {
+	case errors.Is(ended, ErrLeaseLost):
+		// The service may still accept an ack or nack. But a cancelled handler may have returned early, so an ack would delete an
+		// unfinished message. It may also have left work running, which the group's next message would overlap at once after a nack.
+		if failure == nil || errors.Is(failure, errRejected) || errors.As(failure, new(releaseError)) {
+			failure = fmt.Errorf("the handler finished too late: %w", ended)
 		}
-	}(ctx)
+		c.options.OnError(failure, message)
+	case errors.Is(ended, ErrStopped):
+		c.nack(stopping, message, ErrStopped)
+	case failure != nil:
+		c.nack(stopping, message, failure)
+	default:
+		c.reportUnsettled(c.acker.ack(message), message)
+	}
+}
+
+func (c *consumer) nack(stopping <-chan struct{}, message *Message, failure error) {
+	ctx, cancel := settlingContext(stopping)
+	defer cancel()
 	if errors.Is(failure, errHandlerAborted) {
-		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, cleanupTimeout)
 		defer cancel()
 	}
-	var err error
 	var release releaseError
-	if failure == nil {
-		err = c.queue.Ack(ctx, message)
-	} else if errors.As(failure, &release) {
-		err = c.queue.Release(ctx, release.delay, message)
-	} else {
-		body := Object{"reason": fmt.Sprint(failure)}
-		switch {
-		case errors.Is(failure, errRejected):
-			body["outcome"] = "rejected"
-		case errors.Is(failure, ErrStopped):
-			body["delayMs"] = 0
-		case c.options.RetryDelay > 0:
-			body["delayMs"] = c.options.RetryDelay.Milliseconds()
-		}
-		err = c.queue.settle(ctx, "nack", body, []*Message{message})
-		c.options.OnError(failure, message)
+	if errors.As(failure, &release) {
+		c.reportUnsettled(c.queue.Release(ctx, release.delay, message), message)
+		return
 	}
+	body := Object{"reason": fmt.Sprint(failure)}
+	switch {
+	case errors.Is(failure, errRejected):
+		body["outcome"] = "rejected"
+	case errors.Is(failure, ErrStopped):
+		body["delayMs"] = 0
+	case c.options.RetryDelay > 0:
+		body["delayMs"] = c.options.RetryDelay.Milliseconds()
+	}
+	err := c.queue.settle(ctx, "nack", body, []*Message{message})
+	c.options.OnError(failure, message)
+	c.reportUnsettled(err, message)
+}
+
+// reportUnsettled takes the result of an ack or nack.
+func (c *consumer) reportUnsettled(err error, message *Message) {
 	if errors.Is(err, context.Canceled) {
 		err = &Error{Code: codeOutcomeUnknown, Detail: "the consumer stopped before the service confirmed the ack or nack"}
 	}
 	if err != nil {
 		c.options.OnError(err, message)
 	}
+}
+
+// settlingContext returns the context of an ack or nack. It ends stoppingTimeout after the consumer's stop, or after this call if that
+// is later.
+func settlingContext(stopping <-chan struct{}) (context.Context, context.CancelFunc) {
+	ctx, giveUp := context.WithCancel(context.Background())
+	go func() {
+		select {
+		case <-stopping:
+			_ = sleep(ctx, stoppingTimeout)
+			giveUp()
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, giveUp
 }
 
 // printable replaces an error whose methods panic, such as a nil pointer of an error type, with one that names its type.

@@ -149,6 +149,14 @@ func (e leaseLostError) Error() string {
 }
 func (e leaseLostError) Unwrap() error { return ErrLeaseLost }
 
+// An outOfTimeError is [ErrLeaseLost] for a message whose lease was not extended because of [QueueSettings.MaxHold].
+type outOfTimeError struct{ resource string }
+
+func (e outOfTimeError) Error() string {
+	return fmt.Sprintf("lost the lease on %s: the delivery ran out of time (the queue's maxHoldMs)", e.resource)
+}
+func (e outOfTimeError) Unwrap() error { return ErrLeaseLost }
+
 // A causedError is an error together with the failure that led to it. [errors.Is] and [errors.As] find both. Go 1.19 has no errors.Join.
 type causedError struct{ err, cause error }
 

@@ -21,6 +21,8 @@ type Lease struct {
 	ttl   time.Duration
 	// route is the path of the request that acquired the lease.
 	route string
+	// messageID is empty unless this is the lease of a message.
+	messageID string
 	// manager is nil for fake leases and for the leases of messages.
 	manager *leaseManager
 	// onLost is optional. It is called at most once, and must not block.
@@ -29,7 +31,7 @@ type Lease struct {
 
 	mu     sync.Mutex
 	expiry time.Duration
-	// cause is nil while the lease is held, and then a leaseLostError, ErrReleased, ErrClosed or ErrStopped.
+	// cause is nil while the lease is held, and then the result of lostError, ErrReleased, ErrClosed or ErrStopped.
 	cause error
 	// hasWork is set once the client runs a function under the lease. A closed client then renews it until that function has returned.
 	hasWork atomic.Bool
@@ -38,7 +40,11 @@ type Lease struct {
 	// pendingReleases counts the holder's requests in flight that may release the lease.
 	pendingReleases   int
 	isRenewalRejected bool
-	contexts          []leaseContext
+	// isOutOfTime is set if the service rejected an extension of the held lease because of the queue's maxHoldMs.
+	isOutOfTime bool
+	// awaitsAck keeps the lease renewed after its handler has returned, while the ack waits for a request or a result.
+	awaitsAck bool
+	contexts  []leaseContext
 }
 
 // FakeLease returns a lease that needs no service, and a function that simulates its loss. It is meant for tests.
@@ -159,7 +165,7 @@ func (l *Lease) timeUntilLoss() time.Duration {
 func (l *Lease) lossAt() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.isReleased || errors.Is(l.cause, ErrLeaseLost) || errors.Is(l.cause, ErrReleased) {
+	if l.isReleased || errors.Is(l.cause, ErrLeaseLost) || (errors.Is(l.cause, ErrReleased) && !l.awaitsAck) {
 		return 0
 	}
 	return l.expiry - l.ttl/5
@@ -210,7 +216,40 @@ func (l *Lease) lostError() error {
 		// A fake lease has no resource.
 		return ErrLeaseLost
 	}
-	return leaseLostError{routedResource(l.route)}
+	resource := routedResource(l.route)
+	if l.messageID != "" {
+		resource = fmt.Sprintf("message %s of %s", l.messageID, resource)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.isOutOfTime {
+		return outOfTimeError{resource}
+	}
+	return leaseLostError{resource}
+}
+
+// markOutOfTime records why the service has rejected an extension. A lease that has already ended keeps its first cause.
+func (l *Lease) markOutOfTime() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.cause == nil {
+		l.isOutOfTime = true
+	}
+}
+
+func (l *Lease) ranOutOfTime() bool {
+	return errors.As(l.Check(), new(outOfTimeError))
+}
+
+// beginAck ends a held lease with ErrReleased, so that only the ack's result can report a loss. It returns why the lease has ended.
+func (l *Lease) beginAck() error {
+	l.mu.Lock()
+	l.awaitsAck = true
+	l.mu.Unlock()
+	if err := l.Check(); err != nil {
+		return err
+	}
+	return l.end(ErrReleased)
 }
 
 // beginRelease ends the lease, and reports whether the caller is the first to release it.

@@ -38,8 +38,8 @@ type leaseManager struct {
 
 func newLeaseManager(r *requester) *leaseManager {
 	m := &leaseManager{requester: r, withdrawals: newWithdrawals(r)}
-	m.renewer = newRenewer(maxLeasesPerRequest, func(ids []string, resendAt time.Duration) (expiries, error) {
-		return readRenewal(r.sendRenewal(renewCall(ids), resendAt))
+	m.renewer = newRenewer(maxLeasesPerRequest, func(leases []*Lease, resendAt time.Duration) (expiries, error) {
+		return readRenewal(r.sendRenewal(renewCall(idsOf(leases)), resendAt))
 	})
 	m.renewer.whileActive = m.watchRevocations
 	return m

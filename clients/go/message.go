@@ -55,10 +55,14 @@ type releaseError struct{ delay time.Duration }
 
 func (e releaseError) Error() string { return fmt.Sprintf("the message is postponed by %v", e.delay) }
 
-func leaseIDs(messages []*Message) []string {
-	ids := make([]string, len(messages))
+func leasesOf(messages []*Message) []*Lease {
+	leases := make([]*Lease, len(messages))
 	for i, message := range messages {
-		ids[i] = message.LeaseID()
+		leases[i] = message.lease
 	}
-	return ids
+	return leases
+}
+
+func leaseIDs(messages []*Message) []string {
+	return idsOf(leasesOf(messages))
 }

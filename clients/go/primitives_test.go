@@ -131,7 +131,7 @@ func TestConfigWatchReportsCreationUpdateAndDeletion(t *testing.T) {
 		case 1:
 			must(config.Put(ctx, map[string]int{"size": 1}, &lockservice.ConfigOptions{IfNone: true}))(t)
 		case 2:
-			must(config.Put(ctx, []byte("big"), &lockservice.ConfigOptions{ETag: value.ETag}))(t)
+			must(config.PutIf(ctx, value.ETag, []byte("big")))(t)
 		case 3:
 			return config.Remove(ctx, "a test")
 		case 4:

@@ -2,6 +2,7 @@ package lockservice
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"net/http"
 	"regexp"
@@ -160,17 +161,23 @@ func (q *Queue) dequeue(ctx context.Context, o DequeueOptions, kind waitKind) ([
 	if len(messages) == 0 || now()-result.startedAt <= ttl/10 {
 		return messages, err
 	}
-	extended, err := q.extend(leaseIDs(messages), ttl, send)
+	extended, err := q.extend(leasesOf(messages), ttl, send)
 	if err != nil {
 		q.withdraw(kind, func(send sender) { q.returnAbandoned(messages, send) })
 		return nil, err
 	}
-	var held []*Message
+	var held, outOfTime []*Message
 	for _, message := range messages {
 		if expiry, ok := extended[message.LeaseID()]; ok {
 			message.lease.expiry = expiry
 			held = append(held, message)
+		} else if message.lease.isOutOfTime {
+			outOfTime = append(outOfTime, message)
 		}
+	}
+	if len(outOfTime) > 0 {
+		// A resent dequeue can return its messages after the queue's maxHoldMs. No handler has run, so the deliveries must not count.
+		q.withdraw(kind, func(send sender) { q.returnAbandoned(outOfTime, send) })
 	}
 	return held, nil
 }
@@ -188,7 +195,10 @@ func (q *Queue) readMessages(result response, leasedAt, ttl time.Duration) ([]*M
 	messages := make([]*Message, len(reply.Messages))
 	for i := range reply.Messages {
 		delivery := &reply.Messages[i]
-		delivery.lease = &Lease{id: NewSecret(delivery.LeaseID), ttl: ttl, expiry: leasedAt + ttl, route: q.path(), onLost: q.client.leases.logLoss}
+		delivery.lease = &Lease{
+			id: NewSecret(delivery.LeaseID), ttl: ttl, expiry: leasedAt + ttl, route: q.path(), messageID: delivery.MessageID,
+			onLost: q.client.leases.logLoss,
+		}
 		messages[i] = &delivery.Message
 	}
 	return messages, nil
@@ -220,6 +230,10 @@ func (q *Queue) Reject(ctx context.Context, reason string, messages ...*Message)
 }
 
 func (q *Queue) settle(ctx context.Context, operation string, body Object, messages []*Message) error {
+	return q.settleWith(func(call call) (response, error) { return q.client.requester.send(ctx, call) }, operation, body, messages)
+}
+
+func (q *Queue) settleWith(send sender, operation string, body Object, messages []*Message) error {
 	body["leaseIds"] = leaseIDs(messages)
 	if reason, ok := body["reason"].(string); ok {
 		// An error's text may quote binary data, which must not prevent the nack.
@@ -234,7 +248,7 @@ func (q *Queue) settle(ctx context.Context, operation string, body Object, messa
 		message.lease.beginPendingRelease()
 		defer message.lease.endPendingRelease()
 	}
-	result, err := q.client.requester.send(ctx, endLease(q.path(operation), body))
+	result, err := send(endLease(q.path(operation), body))
 	for _, message := range messages {
 		if err == nil {
 			message.lease.beginRelease(ErrReleased)
@@ -261,34 +275,45 @@ func (q *Queue) settle(ctx context.Context, operation string, body Object, messa
 func confirmLosses(messages []*Message, lost []string) error {
 	err := ErrLeaseLost
 	for _, message := range messages {
-		for _, id := range lost {
-			if id == message.LeaseID() {
-				message.lease.confirmLoss()
-				err = message.lease.lostError()
-			}
+		if contains(lost, message.LeaseID()) {
+			message.lease.confirmLoss()
+			err = message.lease.lostError()
 		}
 	}
 	return err
 }
 
-// extend restarts the leases of messages.
-func (q *Queue) extend(ids []string, ttl time.Duration, send sender) (expiries, error) {
+// extend restarts the leases of messages, and marks those that ran out of time.
+func (q *Queue) extend(leases []*Lease, ttl time.Duration, send sender) (expiries, error) {
+	ids := idsOf(leases)
 	result, err := send(renewal(q.path("extend"), Object{"leaseIds": ids, "leaseMs": ttl.Milliseconds()}))
-	if errors.Is(err, ErrLeaseLost) {
-		return nil, nil
-	}
-	var reply struct{ Lost []string }
-	if err == nil {
+	var reply struct{ Lost, OutOfTime []string }
+	var problem *Error
+	if errors.Is(err, ErrLeaseLost) && errors.As(err, &problem) {
+		err = json.Unmarshal(problem.Problem, &reply)
+		reply.Lost = ids
+	} else if err == nil {
 		err = result.decode(&reply)
 	}
 	extended := expiries{}
-	for _, id := range ids {
-		extended[id] = result.sentAt + ttl
-	}
-	for _, id := range reply.Lost {
-		delete(extended, id)
+	for _, lease := range leases {
+		if contains(reply.OutOfTime, lease.ID()) {
+			lease.markOutOfTime()
+		}
+		if !contains(reply.Lost, lease.ID()) {
+			extended[lease.ID()] = result.sentAt + ttl
+		}
 	}
 	return extended, err
+}
+
+func contains(ids []string, id string) bool {
+	for _, one := range ids {
+		if one == id {
+			return true
+		}
+	}
+	return false
 }
 
 // returnAbandoned returns messages to the queue that were leased but will not reach the caller.
@@ -345,7 +370,8 @@ type QueueSettings struct {
 	// DeduplicationWindow is how long a deduplication key applies if Deduplicate is "window".
 	DeduplicationWindow time.Duration
 	// MaxHold limits how long a handler keeps its message: the first extension after that time ends the handler's context, and the
-	// delivery fails. A pointer to 0 removes the limit, which is the default.
+	// delivery fails. [Queue.Consume] describes what happens if the handler continues.
+	// A pointer to 0 removes the limit, which is the default.
 	MaxHold *time.Duration
 }
 

@@ -65,27 +65,6 @@ func TestMessageIsRedeliveredAfterHandlerFails(t *testing.T) {
 	}
 }
 
-func TestHandlerThatLostItsLeaseNeitherAcknowledgesNorRejects(t *testing.T) {
-	t.Parallel()
-	for name, result := range map[string]error{"unfinished": nil, "misjudged": lockservice.RejectMessage(context.Canceled)} {
-		queue := client.Queue(name)
-		id := must(queue.Enqueue(ctx, 1))(t).MessageID
-		consuming, stop := context.WithCancel(ctx)
-		defer stop()
-		var failure error
-		expectError(t, queue.Consume(consuming, func(work context.Context, _ *lockservice.Message) error {
-			stop()
-			lockservice.LoseLease(work)
-			<-work.Done()
-			return result
-		}, &lockservice.ConsumeOptions{Lease: time.Hour, OnError: func(err error, _ *lockservice.Message) { failure = err }}), nil)
-		if message := must(queue.Message(ctx, id))(t); message.State != "delayed" && message.State != "ready" {
-			t.Errorf("The message of %s was not returned: %+v", name, message)
-		}
-		expectError(t, failure, lockservice.ErrLeaseLost)
-	}
-}
-
 func TestMessageCanBeReleasedAndRejectedWithoutAConsumer(t *testing.T) {
 	t.Parallel()
 	queue := client.Queue("outcomes")
@@ -343,6 +322,22 @@ func TestOneGroupIsListedAndPurged(t *testing.T) {
 	if ready := must(queue.Get(ctx))(t).Ready; len(listed) != 1 || purged != 1 || ready != 2 {
 		t.Errorf("%d listed, %d purged, %d ready", len(listed), purged, ready)
 	}
+}
+
+func TestPurgeOfAGroupReportsTheLeasedMessageThatRemains(t *testing.T) {
+	t.Parallel()
+	log := make(logLines, 10)
+	c := must(lockservice.New(&lockservice.Options{Logger: log}))(t)
+	defer c.Close()
+	queue := c.Queue("running-group")
+	must(queue.EnqueueAll(ctx, []lockservice.OutgoingMessage{{Body: 1, Options: inGroup("g")}, {Body: 2, Options: inGroup("g")}}))(t)
+	must(queue.Dequeue(ctx, &lockservice.DequeueOptions{Lease: time.Hour}))(t)
+
+	if purged := must(queue.PurgeGroup(ctx, "g", ""))(t); purged != 1 {
+		t.Error(purged)
+	}
+
+	expectNext(t, log, `group "g" of queue "running-group" skipped 1 leased message(s)`)
 }
 
 func inGroup(id string) lockservice.MessageOptions {

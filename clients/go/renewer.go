@@ -21,7 +21,7 @@ type expiries = map[string]time.Duration
 // Its goroutine runs only while it has leases.
 type renewer struct {
 	// renew sends one request. The renewer sends the next one by resendAt, unless this one has succeeded.
-	renew     func(ids []string, resendAt time.Duration) (expiries, error)
+	renew     func(leases []*Lease, resendAt time.Duration) (expiries, error)
 	batchSize int
 	// whileActive is optional, and runs for as long as there are leases.
 	whileActive func(context.Context)
@@ -43,7 +43,7 @@ type schedule struct {
 	isUrgent bool
 }
 
-func newRenewer(batchSize int, renew func([]string, time.Duration) (expiries, error)) *renewer {
+func newRenewer(batchSize int, renew func([]*Lease, time.Duration) (expiries, error)) *renewer {
 	return &renewer{renew: renew, batchSize: batchSize, due: map[*Lease]schedule{}, changed: make(chan struct{}, 1)}
 }
 
@@ -170,13 +170,9 @@ func (r *renewer) sendDue() time.Duration {
 }
 
 func (r *renewer) send(leases []*Lease, resendAt time.Duration) {
-	ids := make([]string, len(leases))
-	for i, lease := range leases {
-		ids[i] = lease.ID()
-	}
 	sentAt := now()
 	// After an error the next attempt is already scheduled. If none succeeds, the lease notifies its holder through its contexts.
-	if renewed, err := r.renew(ids, resendAt); err == nil {
+	if renewed, err := r.renew(leases, resendAt); err == nil {
 		r.apply(leases, sentAt, renewed)
 	}
 }
@@ -199,6 +195,14 @@ func (r *renewer) apply(leases []*Lease, sentAt time.Duration, renewed expiries)
 			r.scanBy(0)
 		}
 	}
+}
+
+func idsOf(leases []*Lease) []string {
+	ids := make([]string, len(leases))
+	for i, lease := range leases {
+		ids[i] = lease.ID()
+	}
+	return ids
 }
 
 func batches[T any](items []T, size int) [][]T {

@@ -38,7 +38,7 @@ var (
 func TestMain(m *testing.M) {
 	children := map[string]func() error{
 		"paused": runPausedChild, "clock": runClockChild, "proxy": runProxyChild, "panic": runPanicChild,
-		"burst": runBurstChild, "no-files": runNoFilesChild, "unusable-proxy": runUnusableProxyChild,
+		"burst": runBurstChild, "no-files": runNoFilesChild, "unusable-proxy": runUnusableProxyChild, "stuck": runStuckChild,
 	}
 	if child := children[os.Getenv(childMode)]; child != nil {
 		if err := child(); err != nil {

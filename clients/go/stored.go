@@ -52,17 +52,21 @@ func (q *Queue) RemoveMessage(ctx context.Context, id, reason string) error {
 
 // Purge deletes the messages in the state "ready", "delayed", "dead" or "all", and returns their number. Leased messages remain.
 func (q *Queue) Purge(ctx context.Context, state, reason string) (int, error) {
-	return q.purge(ctx, Object{"state": state}, reason)
-}
-
-// PurgeGroup cancels a group: it deletes all its messages that are not leased, and returns their number.
-func (q *Queue) PurgeGroup(ctx context.Context, groupID, reason string) (int, error) {
-	return q.purge(ctx, Object{"state": "all", "groupId": groupID}, reason)
-}
-
-func (q *Queue) purge(ctx context.Context, body Object, reason string) (int, error) {
-	call := write(http.MethodPost, withQuery(q.path("purge"), "reason", reason), body, 0)
+	call := write(http.MethodPost, withQuery(q.path("purge"), "reason", reason), Object{"state": state}, 0)
 	reply, err := sendJSON[struct{ Purged int }](ctx, q.client.requester, call)
+	return reply.Purged, err
+}
+
+// PurgeGroup cancels a group: it deletes all its messages that are not leased, and returns their number. A leased message remains, and is
+// retried if its delivery fails. The client then logs a warning with the number of such messages. [Queue.GroupMessages] lists them.
+func (q *Queue) PurgeGroup(ctx context.Context, groupID, reason string) (int, error) {
+	call := write(http.MethodPost, withQuery(q.path("purge-group"), "reason", reason), Object{"state": "all", "groupId": groupID}, 0)
+	reply, err := sendJSON[struct{ Purged, Leased int }](ctx, q.client.requester, call)
+	if reply.Leased > 0 {
+		const format = "lockservice: the purge of group %q of queue %q skipped %d leased message(s), " +
+			"which will be retried if their delivery fails"
+		q.client.requester.logger.Printf(format, groupID, q.name, reply.Leased)
+	}
 	return reply.Purged, err
 }
 

@@ -19,7 +19,8 @@ import (
 
 // A step has the fields of all kinds of steps.
 type step struct {
-	Do, Name, Key, KeyFile, Owner, Prefix, ETag                string
+	Do, Name, Key, KeyFile, Owner, Prefix                      string
+	ETag                                                       *string
 	GroupID, DeduplicationKey, Traceparent                     string
 	Outcome, Reason, StopAfter, Under, ID, Mode                string
 	URLs                                                       []string
@@ -28,7 +29,7 @@ type step struct {
 	Permits, Limit, Count, Fail, Concurrency                   int
 	AtLeast, ShutdownTimeoutMs                                 int64
 	HoldMs, WaitMs                                             *int64
-	WaitForever, Hang, Try                                     bool
+	WaitForever, Hang, Block, Try                              bool
 	Step                                                       *step
 	Steps, Messages                                            []step
 	Value, Body                                                json.RawMessage
@@ -53,7 +54,16 @@ var (
 	work = map[string]context.Context{}
 	// finishers has a function for each step "start", which lets the work return and waits for its wrapper.
 	finishers = map[string]func(){}
+	// consumers has the consumer of each step "consume".
+	consumers = map[string]*consumer{}
 )
+
+type consumer struct {
+	unblocked chan struct{}
+	// failure is valid once ended is closed.
+	ended   chan struct{}
+	failure error
+}
 
 var errorNames = map[error]string{
 	ErrClosed:             "Closed",
@@ -147,6 +157,13 @@ func (s step) run(ctx context.Context) (result any, err error) {
 		return Object{"outcomes": outcomes}, nil
 	case "consume":
 		err = s.startConsumer()
+	case "unblock":
+		close(consumers[s.Name].unblocked)
+	case "consumed":
+		<-consumers[s.Name].ended
+		if failure := consumers[s.Name].failure; failure != nil {
+			return Object{"failure": failure.Error()}, nil
+		}
 	case "once":
 		var value int
 		err := client.Once(s.Name).Get(ctx, &value, func(context.Context) (any, error) {
@@ -179,7 +196,10 @@ func (s step) run(ctx context.Context) (result any, err error) {
 		}
 		return client.Counter(s.Name).Get(ctx)
 	case "put":
-		return client.Config(s.Key).Put(ctx, s.Value, given(&ConfigOptions{ETag: s.ETag})...)
+		if s.ETag != nil {
+			return client.Config(s.Key).PutIf(ctx, *s.ETag, s.Value)
+		}
+		return client.Config(s.Key).Put(ctx, s.Value)
 	case "get":
 		value, err := client.Config(s.Key).Get(ctx)
 		var decoded any
@@ -287,13 +307,20 @@ func (s step) spawn() {
 }
 
 func (s step) startConsumer() error {
-	started := make(chan error, 2)
+	c := &consumer{unblocked: make(chan struct{}), ended: make(chan struct{})}
+	consumers[s.Name] = c
+	started, markStarted := context.WithCancel(context.Background())
+	defer markStarted()
 	handle := func(ctx context.Context, _ *Message) error {
-		started <- nil
+		markStarted()
 		for _, one := range s.Steps {
 			if _, err := one.run(ctx); err != nil {
 				return err
 			}
+		}
+		if s.Block {
+			<-c.unblocked
+			return nil
 		}
 		if s.Hang {
 			<-ctx.Done()
@@ -301,10 +328,16 @@ func (s step) startConsumer() error {
 		return ctx.Err()
 	}
 	go func() {
-		options := given(&ConsumeOptions{ShutdownTimeout: ms(s.ShutdownTimeoutMs)})
-		started <- client.Queue(s.Name).Consume(context.Background(), handle, options...)
+		defer close(c.ended)
+		options := given(&ConsumeOptions{Concurrency: s.Concurrency, Lease: ms(s.LeaseMs), ShutdownTimeout: ms(s.ShutdownTimeoutMs)})
+		c.failure = client.Queue(s.Name).Consume(context.Background(), handle, options...)
 	}()
-	return <-started
+	select {
+	case <-started.Done():
+		return nil
+	case <-c.ended:
+		return c.failure
+	}
 }
 
 func (s step) start() error {
