@@ -26,7 +26,7 @@ public abstract class BackgroundTask implements AutoCloseable {
     private final long stopTimeout;
     private final CountDownLatch ended = new CountDownLatch(1);
     private volatile boolean isStopping;
-    private volatile long stoppedAt;
+    private volatile long stoppedAt = Clock.FOREVER;
     private volatile @Nullable RuntimeException failure;
 
     interface Loop {
@@ -82,11 +82,20 @@ public abstract class BackgroundTask implements AutoCloseable {
         return isStopping;
     }
 
+    /** Returns when the task began to stop, or {@link Clock#FOREVER}. */
+    final long stoppedAt() {
+        return stoppedAt;
+    }
+
     /** Stops the task, and makes {@link #join} throw the error. */
     final void fail(RuntimeException error) {
-        failure = error;
-        stop();
-        Threads.LOG.log(Level.ERROR, "The task for " + resource + " has ended with an error.", error);
+        // The error is logged first, because join() may end the process as soon as the task has stopped.
+        try {
+            Threads.LOG.log(Level.ERROR, "The task for " + resource + " has ended with an error: " + error.getMessage(), error);
+        } finally {
+            failure = error;
+            stop();
+        }
     }
 
     /** Returns whether the task has not ended yet. It is true during outages, and while a candidate waits to become the leader. */
@@ -99,6 +108,8 @@ public abstract class BackgroundTask implements AutoCloseable {
      *
      * @throws LockServiceException if the task ended because the service rejected its request as invalid
      * @throws IllegalArgumentException if a worker ended because {@link Lease#call} rejected a lazy result in its handler
+     * @throws IllegalStateException if a worker ended because {@linkplain MessageHandler#handle stuck handlers} hold all its slots. Let
+     *     it end the process, because nothing else can stop those threads
      */
     public final void join() throws InterruptedException {
         ended.await();

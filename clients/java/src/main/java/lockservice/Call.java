@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.jetbrains.annotations.Nullable;
 
 /** One API request, which may be sent several times. One thread builds it, and does not change it once it has been sent. */
@@ -33,6 +34,12 @@ final class Call {
     /** A limit for the retries in addition to the client's retry timeout. */
     long retryLimit = Clock.FOREVER;
 
+    /**
+     * When the worker that sends this call began to stop, or {@link Clock#FOREVER}. The retries end {@link Requester#CLEANUP_TIMEOUT}
+     * after that time, or after the start of the call if that is later.
+     */
+    LongSupplier stoppedAt = () -> Clock.FOREVER;
+
     boolean needsKey;
 
     /** Whether the call may be retried after the service has dropped the record of its key. */
@@ -52,6 +59,9 @@ final class Call {
 
     /** When the first attempt with the current idempotency key was sent. */
     long startedAt;
+
+    /** Runs after each failed attempt, in the thread that sent the call. */
+    Runnable onFailedAttempt = () -> {};
 
     /** If set, a call that is given up is withdrawn. If it turns out to have been applied, this returns the call that undoes it. */
     @Nullable Function<Response, @Nullable Call> undo;
@@ -142,6 +152,12 @@ final class Call {
     Call retryingAtMost(long nanos) {
         retryLimit = nanos;
         return this;
+    }
+
+    Call cutShortAfter(LongSupplier stopTime) {
+        stoppedAt = stopTime;
+        // Unlike the deadline, the limit also covers the time in the client's queue, so that all queued nacks end together in an outage.
+        return stopTime.getAsLong() == Clock.FOREVER ? this : retryingAtMost(Requester.CLEANUP_TIMEOUT);
     }
 
     Call routedLike(String path) {

@@ -68,7 +68,7 @@ public final class Config extends Resource {
 
     /** Stores the value if the current one has this tag, and otherwise throws {@link PreconditionFailedException}. */
     public Version putIf(String etag, Object value) {
-        if (etag.isEmpty()) {
+        if (etag.isBlank()) {
             throw new IllegalArgumentException("The ETag is empty. Use putIfAbsent to create a key.");
         }
         return requester.send(putCall(value).header("If-Match", etag)).as(Version.class);

@@ -4,8 +4,10 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonNode;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -87,6 +89,9 @@ public final class DistributedQueue<T> extends Resource {
     interface Sender {
         Response send(Call call) throws InterruptedException;
     }
+
+    /** The result of an extension. The lease ids in {@code outOfTime} are in {@code lost} too. */
+    private record Extension(long sentAt, List<String> lost, List<String> outOfTime) {}
 
     DistributedQueue(LockServiceClient client, String name, JavaType type, @Nullable String traceparent) {
         super(client, "queues", name);
@@ -225,12 +230,23 @@ public final class DistributedQueue<T> extends Resource {
 
     /** Deletes the messages in one state other than {@code LEASED}, and returns their number. */
     public long purge(MessageState state, @Nullable String reason) {
-        return sendPurge(Fields.of("state", toJson(state)), reason);
+        return requester.send(post("purge", Fields.of("state", toJson(state))).query("reason", reason)).field("purged").asLong();
     }
 
-    /** Cancels a group: deletes all its messages that are not leased, and returns their number. */
+    /**
+     * Cancels a group: deletes all its messages that are not leased, and returns their number. A leased message remains, and is retried if
+     * its delivery fails. The client then logs a warning with the number of such messages. {@link #messages(MessageState, String)} lists
+     * them.
+     */
     public long purgeGroup(String groupId, @Nullable String reason) {
-        return sendPurge(Fields.of("state", "all").with("groupId", Objects.requireNonNull(groupId, "groupId")), reason);
+        Fields fields = Fields.of("state", "all").with("groupId", Objects.requireNonNull(groupId, "groupId"));
+        Response response = requester.send(post("purge-group", fields).query("reason", reason));
+        long leased = response.field("leased").asLong();
+        if (leased > 0) {
+            Threads.LOG.log(Level.WARNING, "The purge of group '" + groupId + "' of " + this + " skipped " + leased
+                    + " leased message(s), which will be retried if their delivery fails.");
+        }
+        return response.field("purged").asLong();
     }
 
     /** Deletes the queue and all its messages. */
@@ -249,32 +265,32 @@ public final class DistributedQueue<T> extends Resource {
 
     /** Extends leases that all have the same TTL, and passes those that the service reports as lost to {@code onRejected}. */
     void extend(List<LeaseState> leases, Sender sender, Consumer<LeaseState> onRejected) throws InterruptedException {
-        try {
-            Response response = sender.send(extendCall(leases));
-            List<String> lost = response.list("lost", String.class);
-            for (LeaseState lease : leases) {
-                if (lost.contains(lease.id)) {
-                    onRejected.accept(lease);
-                } else {
-                    lease.renewed(response.sentAt(), lease.ttl());
-                }
+        Extension extension = sendExtension(leases, sender);
+        for (LeaseState lease : leases) {
+            if (extension.outOfTime().contains(lease.id)) {
+                lease.markOutOfTime();
             }
-        } catch (LeaseLostException | NotFoundException e) {
-            leases.forEach(onRejected);
+            if (extension.lost().contains(lease.id)) {
+                onRejected.accept(lease);
+            } else {
+                lease.renewed(extension.sentAt(), lease.ttl());
+            }
         }
     }
 
-    /** Sends an ack or nack regardless of interrupts. */
-    void settle(String operation, Fields fields, List<LeaseState> leases, long retryLimit) {
-        Response response = client.leases.sendCleanup(settleCall(operation, fields, leases).retryingAtMost(retryLimit));
+    Call settleCall(String operation, Fields fields, List<LeaseState> leases) {
+        return Call.endLease(path + "/" + operation, fields.with("leaseIds", idsOf(leases)));
+    }
+
+    /**
+     * Sends an ack or nack regardless of interrupts, and returns the ids of the leases that were lost.
+     *
+     * @throws LeaseLostException if all of them were lost
+     */
+    List<String> settle(Call call) {
+        Response response = client.leases.sendCleanup(call);
         // After a retry, "lost" may only mean that the first attempt has settled the messages.
-        if (!response.mayBeDuplicate() && !response.field("lost").isEmpty()) {
-            throw Problem.local("lease-lost", "It had expired or was revoked.").toException(null);
-        }
-    }
-
-    private long sendPurge(Fields fields, @Nullable String reason) {
-        return requester.send(post("purge", fields).query("reason", reason)).field("purged").asLong();
+        return response.mayBeDuplicate() ? List.of() : response.list("lost", String.class);
     }
 
     private Response sendEnqueue(Fields fields) {
@@ -282,17 +298,30 @@ public final class DistributedQueue<T> extends Resource {
     }
 
     private List<Message<T>> restartLeases(Response dequeued, List<Message<T>> messages, long ttl) throws InterruptedException {
+        Extension extension = sendExtension(leasesOf(messages), call -> requester.await(call.retryingAtMost(ttl)));
+        if (!extension.outOfTime().isEmpty()) {
+            // A resent dequeue can return its messages after the queue's maxHoldMs. No handler has run, so the deliveries must not count.
+            giveBack(messages.stream().filter(message -> extension.outOfTime().contains(message.leaseId())).toList());
+        }
+        return toMessages(dequeued, extension.sentAt(), ttl).stream()
+            .filter(message -> !extension.lost().contains(message.leaseId()))
+            .toList();
+    }
+
+    private Extension sendExtension(List<LeaseState> leases, Sender sender) throws InterruptedException {
+        Fields fields = Leases.idsOf(leases).with("leaseMs", Duration.ofNanos(leases.get(0).ttl()));
         try {
-            Response extended = requester.await(extendCall(leasesOf(messages)).retryingAtMost(ttl));
-            List<String> lost = extended.list("lost", String.class);
-            return toMessages(dequeued, extended.sentAt(), ttl).stream().filter(message -> !lost.contains(message.leaseId())).toList();
+            Response response = sender.send(Call.idempotent(path + "/extend", fields).forHolder());
+            return new Extension(response.sentAt(), response.list("lost", String.class), outOfTimeIn(response.json()));
         } catch (LeaseLostException | NotFoundException e) {
-            return List.of();
+            return new Extension(0, idsOf(leases), outOfTimeIn(e.problem.fields()));
         }
     }
 
-    private Call extendCall(List<LeaseState> leases) {
-        return Call.idempotent(path + "/extend", Leases.idsOf(leases).with("leaseMs", Duration.ofNanos(leases.get(0).ttl()))).forHolder();
+    private static List<String> outOfTimeIn(JsonNode reply) {
+        List<String> ids = new ArrayList<>();
+        reply.path("outOfTime").forEach(id -> ids.add(id.asText()));
+        return ids;
     }
 
     /** Returns messages that were leased but will not reach the application. */
@@ -304,10 +333,6 @@ public final class DistributedQueue<T> extends Resource {
         return messages.isEmpty() ? null : settleCall("nack", Message.RELEASED, leasesOf(messages));
     }
 
-    private Call settleCall(String operation, Fields fields, List<LeaseState> leases) {
-        return Call.endLease(path + "/" + operation, fields.with("leaseIds", leases.stream().map(lease -> lease.id).toList()));
-    }
-
     private List<Message<T>> toMessages(Response response, long leasedAt, long ttl) {
         return response.list("messages", Message.Delivery.class).stream()
             .map(delivery -> new Message<>(this, delivery, leasedAt, ttl))
@@ -316,6 +341,10 @@ public final class DistributedQueue<T> extends Resource {
 
     private List<LeaseState> leasesOf(List<Message<T>> messages) {
         return messages.stream().map(message -> message.lease).toList();
+    }
+
+    private static List<String> idsOf(List<LeaseState> leases) {
+        return leases.stream().map(lease -> lease.id).toList();
     }
 
     private static String toJson(MessageState state) {

@@ -25,6 +25,8 @@ final class LeaseState {
     /** A constant is created with its class. A literal is created at its first use, so a full heap would leave the lease held. */
     private static final String WAS_RELEASED = "was released";
 
+    private static final String RAN_OUT_OF_TIME = "ran out of time (the queue's maxHoldMs)";
+
     final String id;
     final String description;
     final long fencingToken;
@@ -38,6 +40,8 @@ final class LeaseState {
     private boolean isReleaseClaimed;
     private int pendingReleases;
     private boolean isRenewalRejected;
+    private boolean isOutOfTime;
+    private boolean awaitsAck;
     private @Nullable Throwable renewalFailure;
 
     LeaseState(String id, String description, long fencingToken, long countedFrom, long ttl) {
@@ -60,9 +64,16 @@ final class LeaseState {
         return status() == Status.HELD;
     }
 
-    /** Renewal continues during a shutdown: the work has been asked to stop, but the next holder must not start before it has. */
+    /**
+     * Renewal continues during a shutdown: the work has been asked to stop, but the next holder must not start before it has. It also
+     * continues while a worker's ack waits for a request or a result.
+     */
     synchronized boolean needsRenewal() {
-        return isHeld() || (status == Status.CLOSED && !isReleaseClaimed && !isRenewalRejected && Clock.now() < lossAt());
+        if (isHeld()) {
+            return true;
+        }
+        boolean isStillUsed = (status == Status.CLOSED && !isReleaseClaimed) || (status == Status.RELEASED && awaitsAck);
+        return isStillUsed && !isRenewalRejected && Clock.now() < lossAt();
     }
 
     synchronized long ttl() {
@@ -98,12 +109,24 @@ final class LeaseState {
     synchronized void end(Status newStatus, String newReason) {
         if (status == Status.HELD) {
             status = newStatus;
-            reason = newReason;
+            reason = newStatus == Status.LOST && isOutOfTime ? RAN_OUT_OF_TIME : newReason;
             if (newStatus == Status.RELEASED) {
                 listeners.clear();
             }
             notifyListeners();
         }
+    }
+
+    /** Records why the service has rejected an extension. A lease that has already ended keeps its first cause. */
+    synchronized void markOutOfTime() {
+        if (isHeld()) {
+            isOutOfTime = true;
+        }
+    }
+
+    /** Whether the lease of a message was lost because of the queue's {@code maxHoldMs}. */
+    synchronized boolean ranOutOfTime() {
+        return isOutOfTime && status() == Status.LOST;
     }
 
     void endAsRevoked() {
@@ -142,6 +165,17 @@ final class LeaseState {
         boolean isFirst = !isReleaseClaimed;
         isReleaseClaimed = true;
         return isFirst;
+    }
+
+    /** Claims a held lease for a worker's ack, whose result alone then decides on a loss. Returns false if the lease has ended. */
+    synchronized boolean claimAck() {
+        if (!isHeld()) {
+            return false;
+        }
+        end(Status.RELEASED, WAS_RELEASED);
+        isReleaseClaimed = true;
+        awaitsAck = true;
+        return true;
     }
 
     /** Records that the release found the lease already ended. */

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -158,6 +159,7 @@ public final class LockServiceClient implements AutoCloseable {
      */
     @ApiStatus.Experimental
     public TransactionResult transact(List<?> conditions, List<?> then, List<?> otherwise) {
+        Objects.requireNonNull(conditions, "The conditions are null. Pass an empty list for a transaction without conditions.");
         Fields fields = Fields.of("if", json.toTree(conditions)).with("then", json.toTree(then)).with("else", json.toTree(otherwise));
         List<LeaseState> releasedByThen = leases.releasedBy(fields.json().path("then"));
         List<LeaseState> releasedByElse = leases.releasedBy(fields.json().path("else"));

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.LongSupplier;
 import org.jetbrains.annotations.Nullable;
 
 /**
@@ -162,10 +163,12 @@ public final class Message<T> {
         return Fields.of("delayMs", delay).with("reason", reason);
     }
 
-    /** Sends an ack or nack. The caller must have claimed the lease's release. */
-    void sendResult(String operation, Fields fields, long retryLimit) {
+    /** Sends an ack or nack. The caller must have claimed the lease's release. For {@code stoppedAt}, see {@link Call#stoppedAt}. */
+    void sendResult(String operation, Fields fields, LongSupplier stoppedAt) {
         try {
-            queue.settle(operation, fields, List.of(lease), retryLimit);
+            if (!queue.settle(queue.settleCall(operation, fields, List.of(lease)).cutShortAfter(stoppedAt)).isEmpty()) {
+                throw Problem.local("lease-lost", "It had expired or was revoked.").toException(null);
+            }
         } catch (LeaseLostException e) {
             lease.releasedTooLate();
             throw lease.withName(e);
@@ -176,6 +179,6 @@ public final class Message<T> {
         if (!lease.isHeld() || !lease.claimRelease()) {
             throw lease.toException(null);
         }
-        sendResult(operation, fields, Clock.FOREVER);
+        sendResult(operation, fields, () -> Clock.FOREVER);
     }
 }

@@ -12,6 +12,10 @@ public interface MessageHandler<T> {
      * lease is lost or the worker's shutdown timeout elapses; the message is then redelivered even if this method returns normally.
      * Returning with the interrupt status set is a failure too. For another outcome, call {@link Message#release} or
      * {@link Message#reject}, and return.
+     *
+     * <p>A handler that outlasts {@link QueueSettings#withMaxHold} runs out of time, and loses its lease. It keeps its slot until it ends,
+     * and its worker starts no second handler for the message meanwhile. If it still runs 60 s later, it is stuck, which is logged. When
+     * stuck handlers hold all its slots, the worker ends, and {@link BackgroundTask#join} throws.
      */
     void handle(Message<T> message) throws Exception;
 }

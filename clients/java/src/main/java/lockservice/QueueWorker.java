@@ -11,7 +11,7 @@ import org.jetbrains.annotations.Nullable;
 
 /** Dequeues as many messages as there are free handler slots, runs the handlers in the pool, and extends their leases in batches. */
 final class QueueWorker<T> extends BackgroundTask {
-    private static final int MAX_MESSAGES_PER_REQUEST = 100;
+    static final int MAX_MESSAGES_PER_REQUEST = 100;
 
     private final DistributedQueue<T> queue;
     private final MessageHandler<T> handler;
@@ -21,9 +21,16 @@ final class QueueWorker<T> extends BackgroundTask {
     private final Semaphore slots;
     private final Renewer renewer;
     private final Set<Message<T>> running = ConcurrentHashMap.newKeySet();
+    private final SharedAcks acks;
+    private final Overtime overtime;
 
-    /** Counts the messages whose ack or nack has not ended yet. */
+    /** Counts the messages that have a slot, until their ack or nack has ended. */
     private final Activity unsettled = new Activity();
+
+    /** Counts the {@linkplain #keep kept} redeliveries, until their nack has ended. */
+    private final Activity kept = new Activity();
+
+    private volatile boolean isStuck;
 
     QueueWorker(
             DistributedQueue<T> queue,
@@ -31,7 +38,8 @@ final class QueueWorker<T> extends BackgroundTask {
             int concurrency,
             Duration lease,
             @Nullable Duration retryDelay,
-            long shutdownTimeout) {
+            long shutdownTimeout,
+            Duration stuckTime) {
         super(queue, shutdownTimeout + STOP_TIMEOUT + SECONDS.toNanos(1));
         this.queue = queue;
         this.handler = handler;
@@ -42,6 +50,8 @@ final class QueueWorker<T> extends BackgroundTask {
         Renewer.Sender extend = (leases, resendAt) ->
                 queue.extend(leases, call -> queue.requester.sendRenewal(call, resendAt), LeaseState::renewalRejected);
         renewer = new Renewer(extend, MAX_MESSAGES_PER_REQUEST, null);
+        acks = new SharedAcks(queue, this::stoppedAt, SharedAcks.IN_FLIGHT_TIME);
+        overtime = new Overtime(concurrency, stuckTime, () -> endAsStuck(concurrency));
     }
 
     @Override
@@ -53,8 +63,12 @@ final class QueueWorker<T> extends BackgroundTask {
         }
         try {
             for (Message<T> message : queue.dequeue(reserved, Duration.ofNanos(Requester.POLL_TIME), lease, Waits.Kind.STANDING)) {
-                startHandler(message);
-                reserved--;
+                if (overtime.hasHandlerOf(message)) {
+                    kept.start(() -> keep(message));
+                } else {
+                    startHandler(message);
+                    reserved--;
+                }
             }
         } finally {
             slots.release(reserved);
@@ -63,11 +77,29 @@ final class QueueWorker<T> extends BackgroundTask {
 
     @Override
     void finish() {
+        long start = Clock.now();
+        overtime.stopKeeping();
+        if (!isStuck) {
+            awaitHandlers();
+        }
+        kept.awaitIdle(start + shutdownTimeout + STOP_TIMEOUT);
+    }
+
+    @Override
+    boolean ownsCurrentThread() {
+        return super.ownsCurrentThread() || running.stream().anyMatch(message -> message.thread == Thread.currentThread());
+    }
+
+    private void awaitHandlers() {
         if (unsettled.awaitIdle(Clock.now() + shutdownTimeout)) {
             return;
         }
         int unfinished = running.size();
-        running.forEach(message -> message.lease.end(LeaseState.Status.CLOSED, "ended because the worker was stopped"));
+        for (Message<T> message : running) {
+            if (message.lease.isHeld()) {
+                message.lease.end(LeaseState.Status.CLOSED, "ended because the worker was stopped");
+            }
+        }
         if (unfinished > 0) {
             Threads.LOG.log(Level.WARNING, "The shutdown timeout of " + queue + " has elapsed. Interrupted handlers: " + unfinished + ".");
         }
@@ -75,9 +107,32 @@ final class QueueWorker<T> extends BackgroundTask {
         unsettled.awaitIdle(Clock.now() + STOP_TIMEOUT);
     }
 
-    @Override
-    boolean ownsCurrentThread() {
-        return super.ownsCurrentThread() || running.stream().anyMatch(message -> message.thread == Thread.currentThread());
+    private void endAsStuck(int concurrency) {
+        if (!isStopping()) {
+            isStuck = true;
+            fail(new IllegalStateException("The worker of " + queue + " has ended, because stuck handlers hold all its " + concurrency
+                    + " slot(s). They ignored their interrupt at the queue's maxHoldMs. Restart the process."));
+        }
+    }
+
+    /**
+     * Holds a redelivery whose first handler ran out of time and is still running. A second handler would probably hang too, so that one
+     * message would take all slots. An immediate nack would pass the message on to the other workers.
+     */
+    private void keep(Message<T> message) {
+        try {
+            renewer.add(message.lease, true);
+            overtime.awaitEndOfKeeping(message);
+            if (message.lease.isHeld() && message.lease.claimRelease()) {
+                message.sendResult("nack", Message.RELEASED, this::stoppedAt);
+            }
+        } catch (LockServiceException e) {
+            logUnsettled(message, e);
+        } catch (InterruptedException e) {
+            // The lease expires.
+        } finally {
+            renewer.remove(message.lease);
+        }
     }
 
     private void startHandler(Message<T> message) {
@@ -122,7 +177,12 @@ final class QueueWorker<T> extends BackgroundTask {
 
     private void handle(Message<T> message) throws Exception {
         message.body();
-        handler.handle(message);
+        try {
+            overtime.begin(message);
+            handler.handle(message);
+        } finally {
+            overtime.end(message);
+        }
         // By convention, interrupted code restores the status and returns early. The application's own timeout may have interrupted it.
         if (Thread.interrupted()) {
             throw new InterruptedException("The handler returned with its interrupt status set.");
@@ -133,19 +193,27 @@ final class QueueWorker<T> extends BackgroundTask {
         running.remove(message);
         queue.client.leases.handled.remove(message.leaseId());
         try {
-            // The claim fails if the handler has settled the message itself, for example in a transaction.
-            if (message.lease.claimRelease()) {
-                sendResult(message, failure);
+            // A handler may react to its interrupt by returning early. A fifth of the lease may still remain then, so the service would
+            // accept an ack and delete the unfinished message. Only a lease that was held to the end therefore leads to an ack.
+            // Both claims fail if the handler has settled the message itself, for example in a transaction.
+            if (message.isStarted && failure == null && message.lease.claimAck()) {
+                acks.ack(message.lease);
+            } else if (message.lease.claimRelease()) {
+                nack(message, failure);
             } else if (hasOwnFailure(message, failure)) {
                 Threads.LOG.log(Level.WARNING, "The handler of " + message + " failed after its own ack or nack.", failure);
             }
         } catch (LockServiceException e) {
-            if (hasOwnFailure(message, e)) {
-                Threads.LOG.log(Level.WARNING, () -> "Cannot settle " + message + ", so it may be redelivered: " + e.getMessage());
-            }
+            logUnsettled(message, e);
         } finally {
             renewer.remove(message.lease);
             unsettled.end();
+        }
+    }
+
+    private static void logUnsettled(Message<?> message, LockServiceException failure) {
+        if (hasOwnFailure(message, failure)) {
+            Threads.LOG.log(Level.WARNING, () -> "Cannot settle " + message + ", so it may be redelivered: " + failure.getMessage());
         }
     }
 
@@ -157,24 +225,25 @@ final class QueueWorker<T> extends BackgroundTask {
     }
 
     /**
-     * A handler may react to its interrupt by returning early. A fifth of the lease may still remain then, so the service would accept an
-     * ack and delete the unfinished message. Only a lease that was held to the end therefore leads to an ack.
+     * A handler that lost its lease gets no nack. It may have left work running in another thread, which the group's next message would
+     * overlap at once. Its lease expires instead.
      */
-    private void sendResult(Message<T> message, @Nullable Throwable failure) {
-        long retryLimit = isStopping() ? Requester.CLEANUP_TIMEOUT : Clock.FOREVER;
+    private void nack(Message<T> message, @Nullable Throwable failure) {
         LeaseState.Status status = message.lease.status();
         if (!message.isStarted) {
-            message.sendResult("nack", Message.RELEASED, retryLimit);
-        } else if (status == LeaseState.Status.CLOSED) {
-            message.sendResult("nack", Message.nackFields(Duration.ZERO, "The worker stopped before its handler finished."), retryLimit);
-        } else if (status == LeaseState.Status.LOST || failure != null) {
-            Throwable cause = status == LeaseState.Status.LOST ? message.lease.toException(failure) : failure;
-            if (hasOwnFailure(message, failure)) {
-                Threads.LOG.log(Level.WARNING, "Delivery " + message.deliveryCount() + " of " + message + " failed.", failure);
-            }
-            message.sendResult("nack", Message.nackFields(retryDelay, cause.toString()), retryLimit);
-        } else {
-            message.sendResult("ack", Fields.NONE, retryLimit);
+            message.sendResult("nack", Message.RELEASED, this::stoppedAt);
+            return;
+        }
+        if (status == LeaseState.Status.CLOSED) {
+            Fields fields = Message.nackFields(Duration.ZERO, "The worker stopped before its handler finished.");
+            message.sendResult("nack", fields, this::stoppedAt);
+            return;
+        }
+        if (hasOwnFailure(message, failure)) {
+            Threads.LOG.log(Level.WARNING, "Delivery " + message.deliveryCount() + " of " + message + " failed.", failure);
+        }
+        if (status != LeaseState.Status.LOST) {
+            message.sendResult("nack", Message.nackFields(retryDelay, String.valueOf(failure)), this::stoppedAt);
         }
     }
 }

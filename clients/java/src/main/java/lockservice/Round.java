@@ -109,6 +109,7 @@ final class Round {
                 failure = e;
             }
             requester.outage.record(failure.problem);
+            call.onFailedAttempt.run();
             if (call.endsLease && mayBeApplied && failure instanceof LeaseLostException) {
                 return Response.ofEndedLease(sentAt);
             }
@@ -125,7 +126,8 @@ final class Round {
 
             long now = Clock.now();
             waited += Math.min(now - sentAt, waitLeft);
-            deadline = start + Math.max(wait, retryTimeout + waited);
+            long shutdownDeadline = Math.max(start, call.stoppedAt.getAsLong()) + Requester.CLEANUP_TIMEOUT;
+            deadline = Math.min(start + Math.max(wait, retryTimeout + waited), shutdownDeadline);
             if (failure.problem.isStoreFull() && !call.endsLease && !mayBeApplied) {
                 deadline = start + wait;
             }

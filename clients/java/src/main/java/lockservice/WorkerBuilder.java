@@ -12,6 +12,9 @@ import org.jetbrains.annotations.Nullable;
 public final class WorkerBuilder<T> {
     private static final Duration MAX_RETRY_DELAY = Duration.ofDays(7);
 
+    /** How long a handler may continue after it ran out of time, before it counts as stuck. Tests replace it. */
+    Duration stuckTime = Duration.ofSeconds(60);
+
     private final DistributedQueue<T> queue;
     private final MessageHandler<T> handler;
     private int concurrency = 1;
@@ -62,6 +65,6 @@ public final class WorkerBuilder<T> {
 
     /** Starts a worker in the background. Close the result, or the client, to stop it. */
     public BackgroundTask start() {
-        return new QueueWorker<>(queue, handler, concurrency, lease, retryDelay, Clock.nanos(shutdownTimeout)).start();
+        return new QueueWorker<>(queue, handler, concurrency, lease, retryDelay, Clock.nanos(shutdownTimeout), stuckTime).start();
     }
 }

@@ -41,7 +41,12 @@ public final class Driver {
     /** For each step "start", lets the work return and waits for its wrapper. */
     private final Map<String, Callable<?>> finishers = new HashMap<>();
 
+    /** The worker of each step "consume". */
+    private final Map<String, Worker> workers = new ConcurrentHashMap<>();
+
     private volatile LockServiceClient client;
+
+    private record Worker(BackgroundTask task, CompletableFuture<Void> unblocked) {}
 
     private Driver() {}
 
@@ -112,6 +117,14 @@ public final class Driver {
                 return Map.of("outcomes", join(step.get("id").asText()));
             }
             case "consume" -> consume(name, step);
+            case "unblock" -> workers.get(name).unblocked().complete(null);
+            case "consumed" -> {
+                try {
+                    workers.get(name).task().join();
+                } catch (RuntimeException e) {
+                    return Map.of("failure", e.getMessage());
+                }
+            }
             case "start" -> start(name, step);
             case "finish" -> finishers.get(name).call();
             case "lease" -> {
@@ -235,18 +248,25 @@ public final class Driver {
 
     private void consume(String name, JsonNode step) throws InterruptedException {
         CountDownLatch running = new CountDownLatch(1);
+        CompletableFuture<Void> unblocked = new CompletableFuture<>();
         MessageHandler<JsonNode> handler = message -> {
             running.countDown();
             for (JsonNode inner : step.path("steps")) {
                 run(inner);
             }
-            if (step.path("hang").asBoolean()) {
+            if (step.path("block").asBoolean()) {
+                unblocked.join();
+            } else if (step.path("hang").asBoolean()) {
                 new CountDownLatch(1).await();
             }
         };
         WorkerBuilder<JsonNode> builder = client.queue(name, JsonNode.class).worker(handler);
         option(step, "shutdownTimeoutMs").ifPresent(builder::shutdownTimeout);
-        builder.start();
+        option(step, "leaseMs").ifPresent(builder::lease);
+        if (step.has("concurrency")) {
+            builder.concurrency(step.get("concurrency").asInt());
+        }
+        workers.put(name, new Worker(builder.start(), unblocked));
         running.await();
     }
 

@@ -29,6 +29,10 @@ final class FakeService implements AutoCloseable {
             return exchange.getRequestHeaders().getFirst(name);
         }
 
+        List<String> leaseIds() {
+            return List.of(Json.WIRE.convertValue(body.get("leaseIds"), String[].class));
+        }
+
         /** Keeps the request waiting, and throws when the client has closed the connection. */
         void sendHeartbeats() throws IOException, InterruptedException {
             exchange.getResponseHeaders().set("Preference-Applied", "heartbeat");

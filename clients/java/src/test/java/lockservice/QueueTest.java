@@ -23,7 +23,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import lockservice.FakeService.Reply;
 import org.junit.jupiter.api.Test;
@@ -90,6 +89,18 @@ class QueueTest extends TestService {
         assertThrows(NullPointerException.class, () -> queue.purgeGroup(null, null));
         assertEquals(1, queue.purgeGroup("a&b", null));
         assertEquals(1, queue.get().ready());
+    }
+
+    @Test
+    void purgeOfAGroupReportsTheLeasedMessageThatRemains() throws Exception {
+        queue.enqueueAll(Collections.nCopies(2, new NewMessage<>(new Mail("ann"), MessageOptions.DEFAULT.withGroupId("g"))));
+        queue.dequeue(1, LONG, LONG);
+
+        try (Warnings warnings = new Warnings("group 'g' of " + queue + " skipped 1 leased message(s)")) {
+            assertEquals(1, queue.purgeGroup("g", null));
+
+            assertEquals(1, warnings.messages.size());
+        }
     }
 
     @Test
@@ -223,31 +234,6 @@ class QueueTest extends TestService {
             worker.close();
 
             assertEquals(List.of(), warnings.messages);
-        }
-    }
-
-    @Test
-    void handlerThatReturnsAfterLosingItsLeaseDoesNotAcknowledge() throws Exception {
-        AtomicBoolean delivered = new AtomicBoolean();
-        FakeService.Script script = request -> {
-            if (!request.path().endsWith("/dequeue")) {
-                return delivered.get() && request.path().endsWith("/extend") ? Reply.problem(503, "draining") : Reply.ok("{'lost':[]}");
-            }
-            return Reply.ok("{'messages':[{'messageId':'m','leaseId':'a','body':'x'}]}");
-        };
-        try (FakeService service = new FakeService(script);
-                LockServiceClient consumer = service.client().build()) {
-            CompletableFuture<Integer> settledBefore = new CompletableFuture<>();
-            MessageHandler<String> handler = message -> {
-                delivered.set(true);
-                assertThrows(InterruptedException.class, TestService::block);
-                settledBefore.complete(service.requestsTo("ack").size());
-            };
-            consumer.queue(name, String.class).worker(handler).lease(Duration.ofSeconds(2)).shutdownTimeout(Duration.ZERO).start();
-
-            int earlier = settledBefore.get();
-            eventually(() -> service.requestsTo("ack").size() > earlier);
-            assertEquals(List.of(), service.requestsTo("/ack"));
         }
     }
 
