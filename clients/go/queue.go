@@ -146,19 +146,19 @@ func (q *Queue) dequeue(ctx context.Context, o DequeueOptions, kind waitKind) ([
 	request.onAbandoned = func(replay call) {
 		q.withdraw(kind, func(send sender) {
 			if result, err := send(replay); err == nil {
-				messages, _ := q.readMessages(result, result.startedAt, ttl)
+				messages, _ := q.readMessages(result, result.sentAt, ttl)
 				q.returnAbandoned(messages, send)
 			}
 		})
 	}
-	// The response does not say when the leases began, so the client counts them from when it sent the request. After a long wait, that
-	// estimate leaves too little lease time, so the leases are extended before they are used.
+	// The response does not say when the leases began, so the client counts them from when it sent the last attempt: a resent dequeue
+	// restarts its leases. After a long wait, that estimate leaves too little lease time, so the leases are extended before they are used.
 	result, err := send(request)
 	if err != nil {
 		return nil, err
 	}
-	messages, err := q.readMessages(result, result.startedAt, ttl)
-	if len(messages) == 0 || now()-result.startedAt <= ttl/10 {
+	messages, err := q.readMessages(result, result.sentAt, ttl)
+	if len(messages) == 0 || now()-result.sentAt <= ttl/10 {
 		return messages, err
 	}
 	extended, err := q.extend(leasesOf(messages), ttl, send)
@@ -176,7 +176,7 @@ func (q *Queue) dequeue(ctx context.Context, o DequeueOptions, kind waitKind) ([
 		}
 	}
 	if len(outOfTime) > 0 {
-		// A resent dequeue can return its messages after the queue's maxHoldMs. No handler has run, so the deliveries must not count.
+		// No handler has run, so the messages need not wait until their leases expire.
 		q.withdraw(kind, func(send sender) { q.returnAbandoned(outOfTime, send) })
 	}
 	return held, nil

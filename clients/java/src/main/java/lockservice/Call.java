@@ -57,9 +57,6 @@ final class Call {
     /** Whether the call is a background renewal, which has its own pool of {@link Connections}. */
     boolean isRenewal;
 
-    /** When the first attempt with the current idempotency key was sent. */
-    long startedAt;
-
     /** Runs after each failed attempt, in the thread that sent the call. */
     Runnable onFailedAttempt = () -> {};
 

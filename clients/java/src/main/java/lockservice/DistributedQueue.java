@@ -168,11 +168,12 @@ public final class DistributedQueue<T> extends Resource {
         client.leases.activity.begin();
         try {
             Response response = requester.await(call);
-            List<Message<T>> messages = toMessages(response, call.startedAt, ttl);
-            if (messages.isEmpty() || Clock.now() - call.startedAt <= ttl / 10) {
+            // The response does not say when the leases began, so they count from the last attempt: a resent dequeue restarts its leases.
+            List<Message<T>> messages = toMessages(response, response.sentAt(), ttl);
+            if (messages.isEmpty() || Clock.now() - response.sentAt() <= ttl / 10) {
                 return messages;
             }
-            // The response does not say when the leases began, so they count from the request. After a long wait, too little would remain.
+            // After a long wait, too little of that estimate remains.
             try {
                 return restartLeases(response, messages, ttl);
             } catch (LockServiceException | InterruptedException e) {
@@ -300,7 +301,7 @@ public final class DistributedQueue<T> extends Resource {
     private List<Message<T>> restartLeases(Response dequeued, List<Message<T>> messages, long ttl) throws InterruptedException {
         Extension extension = sendExtension(leasesOf(messages), call -> requester.await(call.retryingAtMost(ttl)));
         if (!extension.outOfTime().isEmpty()) {
-            // A resent dequeue can return its messages after the queue's maxHoldMs. No handler has run, so the deliveries must not count.
+            // No handler has run, so the messages need not wait until their leases expire.
             giveBack(messages.stream().filter(message -> extension.outOfTime().contains(message.leaseId())).toList());
         }
         return toMessages(dequeued, extension.sentAt(), ttl).stream()

@@ -52,7 +52,6 @@ final class Round {
 
     /** Sends the request with retries. If the call ends without a definite response, it is withdrawn in the background. */
     Response run() throws InterruptedException {
-        call.startedAt = Clock.now();
         // Omitting waitMs is not enough for a try, because once then waits for 10 s.
         boolean isTry = wait == 0 && call.wait > 0;
         try {
