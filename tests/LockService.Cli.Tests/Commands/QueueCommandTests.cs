@@ -44,18 +44,18 @@ public sealed class QueueCommandTests(ServiceFixture service)
     [Fact]
     public async Task Job_that_always_hangs_becomes_a_dead_letter_and_overlaps_no_other_job_of_its_group()
     {
-        // A job that finds the file locked overlaps another one.
+        // A job that finds the file locked overlaps another one. Each hanging delivery lasts until its lease has expired.
         const string Script = """
-            lockctl queue set $NAME --max-hold 2s --max-deliveries 3 --backoff 0 --on-dead-letter continue > /dev/null 2>&1
+            lockctl queue set $NAME --max-hold 2s --max-deliveries 2 --backoff 0 --on-dead-letter continue > /dev/null 2>&1
             for body in 1 2; do lockctl queue enqueue $NAME $body --group-id one > /dev/null; done
             job='exec 9> ../running; flock -n 9 || echo overlap >> runs; read -r body; echo $body >> runs; [ $body = 2 ] || sleep 600'
-            for worker in a b c; do lockctl queue consume $NAME --ttl 10s -- sh -c "$job" 2> /dev/null & done
+            for worker in a b c; do lockctl queue consume $NAME --ttl 7s -- sh -c "$job" 2> /dev/null & done
             until grep -qs 2 runs; do sleep 0.1; done
             lockctl queue messages $NAME --state dead | grep -c 'Ran out of time'
             kill $(jobs -p); wait
             """;
 
-        Assert.Equal("status 0\n1\nfile ./runs: 1\n1\n1\n2", await ShellScript.RunAsync(service.Address, Script));
+        Assert.Equal("status 0\n1\nfile ./runs: 1\n1\n2", await ShellScript.RunAsync(service.Address, Script));
     }
 
     [Fact]
