@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using LockService.Api.Connections;
 using LockService.Api.Http;
+using LockService.Api.Requests;
 using LockService.Api.Settings;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -64,6 +65,7 @@ internal static class KestrelSetup
                     sockets.CreateBoundListenSocket = address => Bind(address, onlyLoopback: access.Value.IsLocalOnly);
                 }
             );
+        builder.Services.AddHostedService<KestrelProblemWriter>();
         builder.Services.AddSingleton<ConnectionLimiter>();
         builder.Services.AddSingleton<SocketTransportFactory>();
         // Kestrel prefers the transport that was registered last.

@@ -95,6 +95,10 @@ public sealed class SecuredExecutableTests : IAsyncLifetime
         Assert.Matches(@"""Debug"".* at System\.Net\.Security\.SslStream\.", _service.Log);
     }
 
+    [Fact]
+    public async Task Request_that_Kestrel_rejects_gets_a_problem() =>
+        (await new Caller(_service.Http).GetAsync("/v1/locks/%00")).ExpectProblem(400, "invalid-request");
+
     private HttpClient ClientWith(X509Certificate2Collection certificates) =>
         new(new SocketsHttpHandler { SslOptions = { CertificateChainPolicy = _authority.Trust(), ClientCertificates = certificates } })
         {

@@ -42,6 +42,8 @@ public sealed class BadInputTests(ServiceFixture fixture) : IClassFixture<Servic
     [InlineData("a%E2%80%AE")]
     [InlineData("a%EF%BF%BF")]
     [InlineData("a*")]
+    [InlineData("%00")]
+    [InlineData("a%00b")]
     public async Task Invalid_name_is_rejected_on_every_route(string name)
     {
         await RefusedAsync(() => fixture.Caller.PostAsync($"/v1/locks/{name}/acquire"));
@@ -60,11 +62,11 @@ public sealed class BadInputTests(ServiceFixture fixture) : IClassFixture<Servic
     }
 
     [Fact]
-    public async Task Overlong_path_is_rejected()
+    public async Task Overlong_path_is_rejected_with_a_problem_body()
     {
         Response response = await fixture.Caller.GetAsync($"/v1/locks/{new string('n', 20_000)}");
 
-        response.Expect(414);
+        response.ExpectProblem(414, "invalid-request");
     }
 
     [Theory]

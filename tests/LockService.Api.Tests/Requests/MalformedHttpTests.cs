@@ -45,6 +45,18 @@ public sealed class MalformedHttpTests(ServiceFixture fixture) : IClassFixture<S
     }
 
     [Theory]
+    [InlineData("DELETE /v1/locks/a?force=true&reason=h\u00e4ngt")]
+    [InlineData("DELETE /v1/locks/a?force=true&reason=it hangs")]
+    [InlineData("DELETE /v1/locks/a?force=true&reason=it hangs very often")]
+    [InlineData("GET /v1/counters/z\u00e4hler")]
+    public async Task URL_with_an_unencoded_character_gets_a_problem_that_names_percent_encoding(string request)
+    {
+        string response = await RawRequest.SendAsync(fixture.Service.Address, $"{request} HTTP/1.1\r\nHost: localhost\r\n\r\n");
+
+        Assert.Matches("(?s)^HTTP/1.1 400 .*/problems/invalid-request.*[Pp]ercent-encode", response);
+    }
+
+    [Theory]
     [InlineData("GET / HTTP/9.9\r\n\r\n", 505)]
     [InlineData("GET /\r\n\r\n", 400)]
     [InlineData("GET /livez HTTP/1.1\r\n\r\n", 400)]
@@ -62,13 +74,15 @@ public sealed class MalformedHttpTests(ServiceFixture fixture) : IClassFixture<S
         "POST /v1/locks/smuggled/acquire HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n2;\n{}\r\n0\r\n\r\n",
         400
     )]
-    public async Task Malformed_HTTP_is_rejected_and_changes_nothing(string request, int status)
+    public async Task Malformed_HTTP_gets_a_problem_response_and_the_connection_is_closed(string request, int status)
     {
         IReadOnlyList<string> before = await fixture.Tree.ResourcesAsync();
 
         string response = await RawRequest.SendAsync(fixture.Service.Address, request);
 
         Assert.StartsWith($"HTTP/1.1 {status} ", response, StringComparison.Ordinal);
+        Assert.Contains("application/problem+json", response, StringComparison.Ordinal);
+        Assert.Contains("/problems/invalid-request", response, StringComparison.Ordinal);
         Assert.Empty((await fixture.Tree.ResourcesAsync()).Except(before));
     }
 }

@@ -82,6 +82,14 @@ public sealed class PathBaseTests(PathBaseTests.PrefixedService fixture) : IClas
             StringComparison.Ordinal
         );
 
+    [Fact]
+    public async Task Problem_for_a_request_that_Kestrel_rejects_includes_the_prefix() =>
+        Assert.Contains(
+            $"\"{Prefix}/problems/invalid-request\"",
+            await RawRequest.SendAsync(Service.Address, $"GET {Prefix}/v1/locks/%00 HTTP/1.1\r\nHost: localhost\r\n\r\n"),
+            StringComparison.Ordinal
+        );
+
     [Theory]
     [InlineData("", "/console")]
     [InlineData("/", "/console")]
