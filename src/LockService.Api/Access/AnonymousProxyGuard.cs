@@ -9,7 +9,15 @@ namespace LockService.Api.Access;
 /// </summary>
 internal static class AnonymousProxyGuard
 {
-    private static readonly string[] s_headers = ["Forwarded", "X-Forwarded-For", "Via"];
+    private static readonly string[] s_headers =
+    [
+        "Forwarded",
+        "Via",
+        "X-Forwarded-For",
+        "X-Forwarded-Host",
+        "X-Forwarded-Proto",
+        "X-Real-IP",
+    ];
 
     internal static Task InvokeAsync(HttpContext context, RequestDelegate next)
     {

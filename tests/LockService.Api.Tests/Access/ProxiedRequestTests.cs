@@ -14,6 +14,9 @@ public sealed class ProxiedRequestTests(ServiceFixture fixture)
     [InlineData("X-Forwarded-For", "192.0.2.1")]
     [InlineData("x-forwarded-for", "127.0.0.1")]
     [InlineData("Forwarded", "for=192.0.2.1")]
+    [InlineData("X-Real-IP", "192.0.2.1")]
+    [InlineData("X-Forwarded-Proto", "https")]
+    [InlineData("X-Forwarded-Host", "locks.example")]
     [InlineData("Via", "1.1 gateway")]
     public async Task Proxied_request_is_rejected_with_both_cures_and_changes_nothing(string header, string value)
     {
