@@ -12,9 +12,6 @@ internal static class StoreLocation
     /// <summary>A directory of this name in the working directory is a store that the operator expects the service to use.</summary>
     private const string LocalName = "lockservice-data";
 
-    /// <summary>The data directory that the Dockerfile creates and sets.</summary>
-    private const string ImageDirectory = "/data";
-
     /// <summary>Null if the program is outside a checkout and its user has no home directory.</summary>
     internal static string? Default => InCheckout(AppContext.BaseDirectory) ?? OfUser();
 
@@ -35,8 +32,18 @@ internal static class StoreLocation
         return null;
     }
 
-    /// <returns>Why the directory, or <see cref="Default"/> if it is null, cannot be used; null if it can.</returns>
-    internal static string? FindError(string? directory) => directory is null ? FindDefaultError() : FindVolumeError(directory);
+    /// <param name="directory">The configured directory; null for <see cref="Default"/>.</param>
+    /// <param name="requiresVolume">Whether a new store must not be on the root file system.</param>
+    /// <returns>Why the directory cannot be used; null if it can.</returns>
+    internal static string? FindError(string? directory, bool requiresVolume)
+    {
+        if (directory is null && FindDefaultError() is { } error)
+        {
+            return error;
+        }
+
+        return requiresVolume ? FindVolumeError(Path.GetFullPath(directory ?? Default!)) : null;
+    }
 
     /// <summary>Says how to keep a store that was created under a value with <see cref="StrayCharacters"/>. Empty if there is none.</summary>
     internal static string DescribeRescue(string value)
@@ -72,20 +79,27 @@ internal static class StoreLocation
         return usual is null ? keep : $"{keep} or move it to the default. {DescribeMove(other, usual)}";
     }
 
-    /// <returns>An error if a new store in the image's data directory would be lost with the container; otherwise null.</returns>
-    private static string? FindVolumeError(string directory)
-    {
-        // A volume can be an overlay too, if the container engine itself runs in a container.
-        bool lacksVolume =
-            Path.TrimEndingDirectorySeparator(directory) == ImageDirectory
-            && Directory.Exists(ImageDirectory)
-            && !EmbeddedServer.HasStore(ImageDirectory)
-            && !Directory.GetLogicalDrives().Contains(ImageDirectory)
-            && new DriveInfo(ImageDirectory).DriveFormat.Contains("overlay", StringComparison.Ordinal);
-        return lacksVolume
-            ? $"no volume is mounted at {ImageDirectory}, so the store would be lost with the container, and held locks granted again. "
-                + $"Mount one, as in `docker run -v lockservice:{ImageDirectory}`, or set LockService__Store=memory for a test."
+    /// <returns>An error if a new store in the directory would be lost with the container; otherwise null.</returns>
+    private static string? FindVolumeError(string directory) =>
+        !EmbeddedServer.HasStore(directory) && IsOnRootMount(directory)
+            ? $"no volume is mounted at {directory}, so the store would be lost with the container, and held locks granted again. "
+                + $"Mount one, as in `docker run -v lockservice:{directory}`, or set LockService__Store=memory for a test."
             : null;
+
+    /// <summary>
+    /// Whether a full path, which need not exist, is below no mount point but <c>/</c>. The type of the file system cannot tell: a
+    /// container's root can be Btrfs or ZFS, and a volume can be an overlay.
+    /// </summary>
+    private static bool IsOnRootMount(string path)
+    {
+        var existing = new DirectoryInfo(Path.TrimEndingDirectorySeparator(path));
+        while (!existing.Exists && existing.Parent is { } parent)
+        {
+            existing = parent;
+        }
+
+        string resolved = $"{ResolveLinks(existing.FullName)}/";
+        return !Directory.GetLogicalDrives().Any(mount => mount != "/" && resolved.StartsWith($"{mount}/", StringComparison.Ordinal));
     }
 
     private static string? OfUser()

@@ -38,6 +38,9 @@ internal sealed partial class StoreOptions : IValidatableObject
     /// <summary>The directory of the embedded store. Default: <see cref="StoreLocation.Default"/>.</summary>
     public string? DataDirectory { get; set; }
 
+    /// <summary>Whether to refuse to create an embedded store on the root file system. Default: false; the image sets it.</summary>
+    public bool RequireVolume { get; set; }
+
     /// <summary>The memory in MiB that the embedded store may use. Default: a third of the memory available to the process.</summary>
     [Range(1, 16_384)]
     public int EmbeddedMaxMegabytes { get; set; } = (int)(new EmbeddedStoreOptions().MaxBytes >> 20);
@@ -106,7 +109,7 @@ internal sealed partial class StoreOptions : IValidatableObject
         }
 
         bool usesDirectory = this is { ZooKeeper: null, Store: null or StoreKind.Embedded };
-        if (usesDirectory && StoreLocation.FindError(DataDirectory) is { } unusable)
+        if (usesDirectory && StoreLocation.FindError(DataDirectory, RequireVolume) is { } unusable)
         {
             yield return Setting.Error(nameof(DataDirectory), unusable);
         }

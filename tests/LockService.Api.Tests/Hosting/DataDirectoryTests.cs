@@ -28,6 +28,43 @@ public sealed class DataDirectoryTests : IDisposable
         );
     }
 
+    /// <summary>The path's first directory does not exist, so it is on the root file system of every machine.</summary>
+    [Theory]
+    [Trait("Category", "Integration")]
+    [InlineData("")]
+    [InlineData("/store/")]
+    public void RequireVolume_rejects_a_new_store_on_the_root_file_system(string below)
+    {
+        string data = $"/lockservice-{Guid.NewGuid():n}";
+
+        string line = Assert.Single(
+            TestSettings.ErrorsOf(["--LockService:RequireVolume=true", $"--LockService:DataDirectory={data}{below}"])
+        );
+
+        Assert.Contains($"no volume is mounted at {data}", line, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Category", "Integration")]
+    public void RequireVolume_judges_a_symbolic_link_by_its_target()
+    {
+        string toRoot = Directory.CreateSymbolicLink($"/dev/shm/lockservice-{Guid.NewGuid():n}", "/").FullName;
+        string toMount = Directory.CreateSymbolicLink(Path.Combine(_directory, "link"), "/dev/shm").FullName;
+        string[] ofRoot = [.. TestSettings.ErrorsOf(["--LockService:RequireVolume=true", $"--LockService:DataDirectory={toRoot}/new"])];
+        Directory.Delete(toRoot);
+
+        Assert.Contains("no volume is mounted", Assert.Single(ofRoot), StringComparison.Ordinal);
+        Assert.Empty(TestSettings.ErrorsOf(["--LockService:RequireVolume=true", $"--LockService:DataDirectory={toMount}/new/store"]));
+    }
+
+    [Fact]
+    public void RequireVolume_accepts_an_existing_store()
+    {
+        new EmbeddedServer(new() { Directory = _directory }, TimeProvider.System, NullLogger<EmbeddedServer>.Instance).Dispose();
+
+        Assert.Empty(TestSettings.ErrorsOf(["--LockService:RequireVolume=true", $"--LockService:DataDirectory={_directory}"]));
+    }
+
     [Fact]
     public async Task Damaged_store_is_not_replaced_with_an_empty_one()
     {

@@ -27,6 +27,14 @@ public sealed partial class DeploymentSettingsTests
         Assert.Empty(TestSettings.ErrorsOf([.. settings.Select(setting => $"--{setting.Key}={setting.Value}")]));
     }
 
+    [Fact]
+    public void Image_configures_OpenSSL_to_reject_compressed_certificate_chains()
+    {
+        Assert.Contains("OPENSSL_CONF=/app/openssl.cnf", File.ReadAllText(Repository.File("Dockerfile")), StringComparison.Ordinal);
+        Assert.Contains("!deploy/openssl.cnf", File.ReadAllLines(Repository.File(".dockerignore")));
+        Assert.Contains("Options = -RxCertificateCompression", File.ReadAllLines(Repository.File("deploy/openssl.cnf")));
+    }
+
     /// <summary>Matches a setting that is not in a comment.</summary>
     [GeneratedRegex(@"^[^#\n]*\bLockService__(\w+)(?:=|: )""?([^""\s]+)", RegexOptions.Multiline)]
     private static partial Regex Assignment();

@@ -29,13 +29,17 @@ grep -E "^Max open files +$(ulimit -Hn) " "/proc/$pid/limits"
 nsenter --target "$pid" --net curl -fsS --noproxy '*' 'http://[::1]:8080/livez'
 ls "/proc/$pid/root/app/licenses/"{LICENSE,THIRD-PARTY-NOTICES{,.Microsoft.{NETCore,AspNetCore}.App}.txt}
 
+grep -zx OPENSSL_CONF=/app/openssl.cnf "/proc/$pid/environ"
+cmp "$REPOSITORY/deploy/openssl.cnf" "/proc/$pid/root/app/openssl.cnf"
+
 embedded=(-e LockService__Store=embedded -e LockService__Anonymous=true lockservice)
 fails_with LockService__ZooKeeper podman run --rm lockservice
 mkdir of-root
 fails_with 'uid 1654 cannot write to /data' podman run --rm -v "$PWD/of-root:/data" "${embedded[@]}"
 fails_with 'no volume is mounted at /data' podman run --rm "${embedded[@]}"
-podman run -d --name elsewhere -e LockService__DataDirectory=/data/store "${embedded[@]}"
-eventually prints 'no volume is mounted' podman logs elsewhere
+fails_with 'no volume is mounted at /data/store' podman run --rm -e LockService__DataDirectory=/data/store "${embedded[@]}"
+podman run -d --name unchecked -e LockService__RequireVolume=false "${embedded[@]}"
+eventually prints 'no volume is mounted' podman logs unchecked
 
 # docker buildx uses Syft to generate the SBOM.
 podman save --output lockservice.tar lockservice
