@@ -149,25 +149,34 @@ groups:
           summary: "The oldest message of a queue is {{ $value | humanizeDuration }} old. The console's overview shows which."
           runbook_url: docs/operations/troubleshooting.md#queuebehind
 
-      # By default, a dead letter stops its group until an operator acts.
+      # By default, a dead letter stops its group until an operator acts. Queues that are not in MetricNames share one series, so a
+      # standing alert would hide their later dead letters. A further rise therefore fires again, with the label "trend".
       - alert: DeadLetters
         expr: |-
-          sum by (job, namespace) (max by (job, namespace, name) (lockservice_queues_dead{job="lockservice"}))
+          max by (job, namespace, name) (lockservice_queues_dead{job="lockservice"})
           > 0 # deadLetters
+          or label_replace(max by (job, namespace, name) (lockservice_queues_dead{job="lockservice"})
+          > (max by (job, namespace, name) (lockservice_queues_dead{job="lockservice"} offset 2m)
+          > 0 # deadLetters
+          ), "trend", "rising", "", "")
         keep_firing_for: 2m
         labels: { severity: warning }
         annotations:
           summary: "The number of dead letters is {{ $value | printf `%.0f` }}. They can block their groups. The console's overview shows their queues."
           runbook_url: docs/operations/troubleshooting.md#deadletters
 
+      # One principal is rejected at its share, which is half of the limit by default. So this rule and NamesRunOut also watch the largest
+      # share, with the label "scope".
       - alert: StoreFillsUp
         expr: >-
           max by (job, namespace) (lockservice_store_size_bytes{job="lockservice"})
-          > 0.8 * max by (job, namespace) (lockservice_store_size_limit_bytes{job="lockservice"})
+          / max by (job, namespace) (lockservice_store_size_limit_bytes{job="lockservice"}) > 0.8
+          or label_replace(max by (job, namespace) (lockservice_store_principal_size_bytes{job="lockservice"})
+          / max by (job, namespace) (lockservice_store_principal_size_limit_bytes{job="lockservice"}) > 0.8, "scope", "principal", "", "")
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The store holds {{ $value | humanize1024 }}B, more than 80% of its quota."
+          summary: "Stored data uses {{ $value | humanizePercentage }} of {{ if $labels.scope }}one principal's share{{ else }}its quota{{ end }}."
           runbook_url: docs/operations/troubleshooting.md#storefillsup
 
       - alert: IdempotencyRecordsFillUp
@@ -194,11 +203,14 @@ groups:
       - alert: NamesRunOut
         expr: >-
           max by (job, namespace, kind) (lockservice_store_names{job="lockservice"})
-          > on (job, namespace) group_left 0.8 * max by (job, namespace) (lockservice_store_names_limit{job="lockservice"})
+          / on (job, namespace) group_left max by (job, namespace) (lockservice_store_names_limit{job="lockservice"}) > 0.8
+          or label_replace(max by (job, namespace, kind) (lockservice_store_principal_names{job="lockservice"})
+          / on (job, namespace) group_left max by (job, namespace) (lockservice_store_principal_names_limit{job="lockservice"}) > 0.8,
+          "scope", "principal", "", "")
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "There are {{ $value | printf `%.0f` }} {{ $labels.kind }}, more than 80% of the limit."
+          summary: "The number of {{ $labels.kind }} is at {{ $value | humanizePercentage }} of {{ if $labels.scope }}one principal's share{{ else }}the limit{{ end }}."
           runbook_url: docs/operations/troubleshooting.md#namesrunout
 
       - alert: WaitersRunOut

@@ -94,6 +94,30 @@ internal sealed class InstanceMetrics(
             name,
             "Number of resources of one kind at which new ones are rejected"
         );
+        meter.CreateObservableGauge(
+            "lockservice.store.principal.size",
+            () => IfShared(quotas.LargestShareOfData()),
+            "By",
+            "Estimated size of the data stored by the principal that has most"
+        );
+        meter.CreateObservableGauge(
+            "lockservice.store.principal.size.limit",
+            () => IfShared(quotas.Limits.ShareOf(quotas.Limits.DataBytes)),
+            "By",
+            "Size of one principal's stored data at which its new data is rejected"
+        );
+        meter.CreateObservableGauge(
+            "lockservice.store.principal.names",
+            LargestSharesOfNames,
+            name,
+            "Estimated number of resources of the principal that has most, by kind"
+        );
+        meter.CreateObservableGauge(
+            "lockservice.store.principal.names.limit",
+            () => IfShared(quotas.Limits.ShareOf(quotas.Limits.Names)),
+            name,
+            "Number of one principal's resources of one kind at which its new ones are rejected"
+        );
 
         // Only the elected instance, which runs the sweep, reports the queue statistics.
         meter.CreateObservableGauge(
@@ -125,6 +149,18 @@ internal sealed class InstanceMetrics(
                 ? new Measurement<T>(value(found))
                 : new Measurement<T>(value(found), new KeyValuePair<string, object?>(NameLabels.Tag, found.Label))
         );
+
+    private IEnumerable<Measurement<int>> LargestSharesOfNames()
+    {
+        if (!quotas.Limits.HasShares)
+        {
+            return [];
+        }
+
+        Dictionary<string, long> largest = quotas.LargestSharesOfNames();
+        IEnumerable<string> kinds = quotas.Usage.AllNames.Select(kind => kind.Key).Union(largest.Keys);
+        return kinds.Select(kind => Names(kind, (int)largest.GetValueOrDefault(kind)));
+    }
 
     private IEnumerable<Measurement<long>> IfShared(long value) => quotas.Limits.HasShares ? [new(value)] : [];
 

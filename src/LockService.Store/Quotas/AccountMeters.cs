@@ -29,6 +29,9 @@ internal sealed class AccountMeters(UsageSamples samples, StoreLimits limits, Ba
     private const int MinByteWeight = 4_096;
     private const int MinNameWeight = 4;
 
+    private const string DataResource = "bytes";
+    private const string RecordsResource = "record-bytes";
+
     private readonly ConcurrentDictionary<(string Account, string Resource), SampledMeter> _meters = new();
 
     // The weights are fixed at start-up and do not follow reloaded limits. Usage is the number of samples times the weight, so a new weight
@@ -38,13 +41,23 @@ internal sealed class AccountMeters(UsageSamples samples, StoreLimits limits, Ba
     private readonly long _nameWeight = Math.Max(limits.Names / SamplesPerLimit, MinNameWeight);
 
     /// <summary>The memory used by everything that the account has stored except idempotency records, in bytes.</summary>
-    internal SampledMeter Data(string account) => Find(account, "bytes", _dataWeight);
+    internal SampledMeter Data(string account) => Find(account, DataResource, _dataWeight);
 
     /// <summary>The memory used by the account's idempotency records, in bytes.</summary>
-    internal SampledMeter Records(string account) => Find(account, "record-bytes", _recordWeight);
+    internal SampledMeter Records(string account) => Find(account, RecordsResource, _recordWeight);
 
     /// <summary>The number of resources of one kind, such as <c>counters</c>, that the account has created and that still exist.</summary>
     internal SampledMeter Names(string account, string kind) => Find(account, kind, _nameWeight);
+
+    /// <summary>The <see cref="Data"/> of the account that has most, at any instance.</summary>
+    internal long LargestData() => samples.Largest.Observe().GetValueOrDefault(DataResource) * _dataWeight;
+
+    /// <summary>For each kind, the <see cref="Names"/> of the account that has most, at any instance.</summary>
+    internal Dictionary<string, long> LargestNames() =>
+        samples
+            .Largest.Observe()
+            .Where(entry => entry.Key is not (DataResource or RecordsResource))
+            .ToDictionary(entry => entry.Key, entry => entry.Value * _nameWeight);
 
     private SampledMeter Find(string account, string resource, long weight)
     {

@@ -208,6 +208,7 @@ internal sealed class SampledMeter : UsageMeter
             count = await _samples.PruneAsync(_directory, CancellationToken.None);
         }
 
+        _samples.Largest.Report(_directory, count);
         lock (_gate)
         {
             _pending.RemoveRange(0, batch.Length);

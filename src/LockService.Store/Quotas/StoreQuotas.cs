@@ -63,7 +63,7 @@ internal sealed class StoreQuotas
         Limits = new StoreLimits(options);
         Usage = new StoreUsage(store, options.Root, background, clock, logger);
         RecordBudget = new RecordBudgetMonitor(Limits, clock, logger);
-        _samples = new UsageSamples(store, options.Root);
+        _samples = new UsageSamples(store, options.Root, background, clock);
         _accounts = new AccountMeters(_samples, Limits, background, clock);
         _rate = new DataRateLimiter(Limits, instances, clock);
     }
@@ -87,6 +87,12 @@ internal sealed class StoreQuotas
                 || (Limited(RequestContext.Current.AccountId) is { } account && _accounts.Data(account).Used > Limits.ShareOf(threshold));
         }
     }
+
+    /// <inheritdoc cref="AccountMeters.LargestData"/>
+    internal long LargestShareOfData() => _accounts.LargestData();
+
+    /// <inheritdoc cref="AccountMeters.LargestNames"/>
+    internal Dictionary<string, long> LargestSharesOfNames() => _accounts.LargestNames();
 
     /// <summary>Registers a cleanup that deletes expired entries of a directory, to be run early when capacity gets short.</summary>
     /// <param name="directory">A directory directly below the root.</param>

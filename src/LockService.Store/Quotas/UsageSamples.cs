@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using LockService.Store.Background;
 using LockService.Store.Reads;
 using LockService.Store.Sessions;
 using LockService.ZooKeeper;
@@ -14,12 +15,17 @@ namespace LockService.Store.Quotas;
 /// <code>&lt;root&gt;/shares/&lt;account&gt;.&lt;resource&gt;/&lt;random&gt;   persistent; data: see <see cref="UsageSample"/></code>
 /// Samples bypass the commit pipelines. Their names are unique, so creating or deleting one twice is harmless.
 /// </remarks>
-internal sealed class UsageSamples(StoreClient store, string root)
+internal sealed class UsageSamples(StoreClient store, string root, BackgroundWork background, TimeProvider clock)
 {
     /// <summary>The number of samples that are stored or pruned concurrently.</summary>
     private const int ChunkSize = 100;
 
     private readonly string _parent = $"{root}/shares";
+
+    internal LargestShares Largest { get; } = new(store, $"{root}/shares", background, clock);
+
+    /// <summary>The inverse of <see cref="DirectoryOf"/>. A resource's name has no dot.</summary>
+    internal static string ResourceOf(string directory) => directory[(directory.LastIndexOf('.') + 1)..];
 
     /// <summary>The path of the znode whose children are the samples of one account and resource.</summary>
     internal string DirectoryOf(string account, string resource) => $"{_parent}/{account}.{resource}";

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using LockService.Testing;
@@ -62,6 +63,33 @@ public sealed partial class MetricsTests(MeasuredService service)
         (await caller.GetAsync("/readyz")).ExpectProblem(503, "store-unavailable");
 
         await WaitForRequestSeriesAsync(caller, "error_type=\"store-unavailable\"", "http_route=\"/readyz\"");
+    }
+
+    [Fact]
+    [Trait("Category", "Integration")]
+    public async Task Principal_that_is_rejected_at_its_share_shows_in_the_next_scrape()
+    {
+        await using StandaloneService small = await StandaloneService.StartAsync(
+            [],
+            ["EmbeddedMaxMegabytes=8", "PrincipalSharePercent=50"]
+        );
+        string message = $$"""{"body":"{{new string('x', 50_000)}}"}""";
+        Response response;
+        do
+        {
+            response = await small.Caller.PostAsync("/v1/queues/full/enqueue", message);
+        } while ((int)response.Status == 201);
+
+        string text = (await small.Caller.GetAsync("/metrics")).Expect(200).Body;
+
+        Assert.Equal("stored bytes of one principal", response.ExpectProblem(429, "quota-exceeded").Text("what"));
+        Assert.InRange(ValueOf("size_bytes") / ValueOf("size_limit_bytes"), 0.9, 1.25);
+
+        double ValueOf(string gauge) =>
+            double.Parse(
+                Assert.Single(Regex.Matches(text, $@"(?m)^lockservice_store_principal_{gauge}\b\S* (\S+)")).Groups[1].Value,
+                CultureInfo.InvariantCulture
+            );
     }
 
     [Fact]

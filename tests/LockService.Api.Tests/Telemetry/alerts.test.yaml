@@ -66,6 +66,54 @@ tests:
           - labels: '{alertname="StoreFillsUp"}'
             value: 1
 
+  - name: one principal approaches its shares while the store is half empty
+    interval: 1m
+    input_series:
+      - { series: 'up{job="lockservice"}', values: 1x20 }
+      - { series: 'lockservice_store_size_bytes{job="lockservice", instance="a"}', values: 98x20 }
+      - { series: 'lockservice_store_size_limit_bytes{job="lockservice", instance="a"}', values: 200x20 }
+      - { series: 'lockservice_store_principal_size_bytes{job="lockservice", instance="a"}', values: 79x5 98x14 }
+      - { series: 'lockservice_store_principal_size_limit_bytes{job="lockservice", instance="a"}', values: 100x20 }
+      - { series: 'lockservice_store_names{job="lockservice", instance="a", kind="counters"}', values: 45x20 }
+      - { series: 'lockservice_store_names_limit{job="lockservice", instance="a"}', values: 100x20 }
+      - { series: 'lockservice_store_principal_names{job="lockservice", instance="a", kind="counters"}', values: 39x5 45x14 }
+      - { series: 'lockservice_store_principal_names{job="lockservice", instance="a", kind="queues"}', values: 39x20 }
+      - { series: 'lockservice_store_principal_names_limit{job="lockservice", instance="a"}', values: 50x20 }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 10m, exp_samples: [] }
+    alert_rule_test:
+      - alertname: StoreFillsUp
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { job: lockservice, scope: principal, severity: warning }
+            exp_annotations:
+              summary: Stored data uses 98% of one principal's share.
+              runbook_url: docs/operations/troubleshooting.md#storefillsup
+      - alertname: NamesRunOut
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { job: lockservice, kind: counters, scope: principal, severity: warning }
+            exp_annotations:
+              summary: The number of counters is at 90% of one principal's share.
+              runbook_url: docs/operations/troubleshooting.md#namesrunout
+
+  - name: a standing dead letter hides no later one, whether or not their queues have labels
+    interval: 1m
+    input_series:
+      - { series: 'lockservice_queues_dead{job="lockservice", instance="a"}', values: 1x19 2x20 }
+      - { series: 'lockservice_queues_dead{job="lockservice", instance="a", name="mail"}', values: 0x9 1x30 }
+    promql_expr_test:
+      - expr: count by (name, trend) (ALERTS{alertname="DeadLetters"})
+        eval_time: 9m
+        exp_samples: [{ labels: "{}", value: 1 }]
+      - expr: count by (name, trend) (ALERTS{alertname="DeadLetters"})
+        eval_time: 11m
+        exp_samples: [{ labels: "{}", value: 1 }, { labels: '{name="mail"}', value: 1 }]
+      - expr: count by (name) (ALERTS{alertname="DeadLetters", trend="rising"})
+        eval_time: 21m
+        exp_samples: [{ labels: "{}", value: 1 }]
+      - { expr: 'ALERTS{alertname="DeadLetters", trend="rising"}', eval_time: 30m, exp_samples: [] }
+
   - name: one queue stalls beside busy ones, and short stalls do not add up
     interval: 1m
     input_series:

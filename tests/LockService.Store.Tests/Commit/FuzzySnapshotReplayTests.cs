@@ -6,6 +6,7 @@ using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Recipes.Testing;
 using LockService.Simulation;
 using LockService.Simulation.Scenarios;
+using LockService.Store.Background;
 using LockService.Store.Commit;
 using LockService.Store.Documents;
 using LockService.Store.Quotas;
@@ -69,7 +70,7 @@ public sealed class FuzzySnapshotReplayTests
         {
             IEnumerable<LoggedTransaction> transactions = cluster.RecordTransactions();
             await using CoordinationInstance instance = cluster.StartWithoutSweeps();
-            var samples = new UsageSamples(instance.Get<StoreClient>(), "/lockservice");
+            var samples = new UsageSamples(instance.Get<StoreClient>(), "/lockservice", instance.Get<BackgroundWork>(), cluster.Clock);
             for (int round = 0; round < 2; round++)
             {
                 await instance.Counters.SetAsync("c", round, StateCondition.None, default);
