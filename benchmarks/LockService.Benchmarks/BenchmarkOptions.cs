@@ -1,4 +1,5 @@
 using System.Globalization;
+using LockService.Benchmarks.Queues;
 using LockService.Benchmarks.Reporting;
 using LockService.Testing;
 
@@ -13,11 +14,12 @@ internal sealed record BenchmarkOptions
         Usage: {Launcher} COMMAND [OPTION VALUE]...
 
         Commands:
-          all         The sections below, in about 45 minutes
+          all         The sections below, in about an hour
           deployed    Three instances with idempotency keys and network delays, beside etcd and PostgreSQL
           libraries   The same lock cycles through each of the five client libraries, beside plain HTTP
           holders     Renewals behind the shipped HAProxy, and beside another client's full batches of messages
           embedded    The default installation: one instance with the embedded store, beside one etcd member
+          queues      Producers, consumers and the time to delivery of one queue, beside RabbitMQ and PostgreSQL
           startup     The time from start to full speed, CPU and memory use, and an instance with a quarter of a CPU. Needs root
           surge       Whether holders keep their leases when 8,000 clients arrive at new instances, beside etcd
           backlog     How soon the rate of 7,500 callers on 1,000 locks recovers from an outage of ZooKeeper
@@ -26,12 +28,13 @@ internal sealed record BenchmarkOptions
 
         Options:
           --page FILE            The Markdown page whose tables are rewritten (none)
-          --readme FILE          deployed: the Markdown page whose summary table is rewritten (none)
+          --readme FILE          deployed, queues: the Markdown page whose summary table is rewritten (none)
           --against EXECUTABLE   all but libraries, failover and zookeeper: alternate with this build. Its figures are not written to --page (none)
           --rows A,B             every section but startup and zookeeper: only these rows. An unknown name prints the list (all rows)
-          --warm-up S            deployed, libraries, startup: the warm-up of ZooKeeper's JIT compilers, in seconds (120)
-          --rounds N             deployed, libraries, embedded, startup: the number of rounds. failover: the trials with a frozen leader (3)
-          --seconds S            deployed, libraries, embedded: the length of a round (2)
+          --systems A,B          queues: only these of one, two (instances on ZooKeeper), rabbitmq, postgres, embedded, postgres-single (all)
+          --warm-up S            deployed, libraries, queues, startup: the warm-up of ZooKeeper's JIT compilers, in seconds (120)
+          --rounds N             deployed, libraries, embedded, queues, startup: the number of rounds. failover: the trials with a frozen leader (3)
+          --seconds S            deployed, libraries, embedded, queues: the length of a round (2)
           --load-seconds S       startup: the time until full speed is measured, and under the CPU limit (60). surge: its length (30).
                                  backlog: the time after the outage (40). holders: the length of a row (20)
         """;
@@ -43,6 +46,8 @@ internal sealed record BenchmarkOptions
     internal string? Against { get; private init; }
 
     internal IReadOnlyList<string> Rows { get; private init; } = [];
+
+    internal IReadOnlyList<string> Systems { get; private init; } = QueuesSection.Systems;
 
     internal TimeSpan WarmUp { get; private init; } = TimeSpan.FromSeconds(120);
 
@@ -78,6 +83,7 @@ internal sealed record BenchmarkOptions
                 "--readme" => options with { Readme = ExistingFile(value) },
                 "--against" => options with { Against = ExistingFile(value) },
                 "--rows" => options with { Rows = value.Split(',') },
+                "--systems" => options with { Systems = KnownSystems(value.Split(',')) },
                 "--warm-up" => options with { WarmUp = Seconds(name, value) },
                 "--rounds" => options with { Rounds = Count(name, value) },
                 "--seconds" => options with { Round = Seconds(name, value) },
@@ -104,6 +110,11 @@ internal sealed record BenchmarkOptions
 
         return [.. rows.Where(row => Rows.Count == 0 || Rows.Contains(keyOf(row)))];
     }
+
+    private static string[] KnownSystems(string[] names) =>
+        names.Except(QueuesSection.Systems).FirstOrDefault() is { } unknown
+            ? throw new ArgumentException($"Unknown system '{unknown}'. Available systems: {string.Join(", ", QueuesSection.Systems)}.")
+            : [.. names.Distinct()];
 
     private static string ExistingFile(string path) =>
         File.Exists(path) ? Path.GetFullPath(path) : throw new ArgumentException($"File not found: {path}");

@@ -1,4 +1,6 @@
-using LockService.Benchmarks.Deployed;
+using LockService.Benchmarks.Libraries;
+using LockService.Benchmarks.Queues;
+using LockService.Benchmarks.Servers;
 
 namespace LockService.Benchmarks;
 
@@ -6,19 +8,32 @@ namespace LockService.Benchmarks;
 internal static class Prerequisites
 {
     /// <returns>The message for the user; null if nothing is missing.</returns>
-    internal static string? FindMissing(string command)
+    internal static string? FindMissing(string command, BenchmarkOptions options)
     {
+        IReadOnlyList<string> queueSystems = command is "all" or "queues" ? options.Systems : [];
+        if (queueSystems.Contains(QueuesSection.RabbitMq) && !File.Exists(RabbitMqCluster.Server))
+        {
+            return $"'{command}' compares the service with RabbitMQ, but {RabbitMqCluster.Server} does not exist. Run: apt-get install rabbitmq-server";
+        }
+
         if (command is "all" or "deployed" or "embedded" or "surge" or "failover" && !IsOnPath("etcd"))
         {
             return $"'{command}' compares the service with etcd, but no etcd is on the PATH. Install etcd 3.4 or later, and add its directory to the PATH.";
         }
 
-        if (command is "all" or "deployed" && !Directory.Exists(PostgresDeployment.Installations))
+        bool needsPostgres =
+            command is "all" or "deployed" || queueSystems.Any(system => system is QueuesSection.Postgres or QueuesSection.SinglePostgres);
+        if (needsPostgres && !Directory.Exists(PostgresServer.Installations))
         {
-            return $"'{command}' compares the service with PostgreSQL, but {PostgresDeployment.Installations} does not exist. Run: apt-get install postgresql";
+            return $"'{command}' compares the service with PostgreSQL, but {PostgresServer.Installations} does not exist. Run: apt-get install postgresql";
         }
 
-        if (command is "all" or "libraries" && Array.Find(["go", "javac", "npm"], tool => !IsOnPath(tool)) is { } missing)
+        bool hasLibraryRows = options.Rows.Count == 0 || Library.All.Any(library => options.Rows.Contains(library.Key));
+        if (
+            command is "all" or "libraries" or "queues"
+            && hasLibraryRows
+            && Array.Find(["go", "javac", "npm"], tool => !IsOnPath(tool)) is { } missing
+        )
         {
             return $"'{command}' builds the client libraries, but no {missing} is on the PATH. Run: tests/prerequisites.sh";
         }

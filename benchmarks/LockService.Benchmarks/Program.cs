@@ -6,6 +6,7 @@ using LockService.Benchmarks.Failover;
 using LockService.Benchmarks.Holders;
 using LockService.Benchmarks.Libraries;
 using LockService.Benchmarks.Observers;
+using LockService.Benchmarks.Queues;
 using LockService.Benchmarks.Servers;
 using LockService.Benchmarks.Startup;
 using LockService.Benchmarks.Surge;
@@ -19,22 +20,24 @@ if (args is [Observer.Command, string plan])
 }
 
 Func<Task> run;
+BenchmarkOptions options;
 try
 {
-    BenchmarkOptions options = BenchmarkOptions.Parse([.. args.Skip(1)]);
+    options = BenchmarkOptions.Parse([.. args.Skip(1)]);
     run = args.FirstOrDefault() switch
     {
         "all" or "startup" or "zookeeper" when options.Rows.Count > 0 => throw new ArgumentException(
-            "--rows needs deployed, libraries, holders, embedded, surge, backlog or failover."
+            "--rows needs deployed, libraries, holders, embedded, queues, surge, backlog or failover."
         ),
         "libraries" or "failover" or "zookeeper" when options.Against is not null => throw new ArgumentException(
-            "--against needs all, deployed, holders, embedded, startup, surge or backlog."
+            "--against needs all, deployed, holders, embedded, queues, startup, surge or backlog."
         ),
         "all" => () => RunAllAsync(options),
         "deployed" => OnNewEnsemble(new DeployedSection(options).RunAsync),
         "libraries" => OnNewEnsemble(new LibrariesSection(options, options.WarmUp).RunAsync),
         "holders" => OnNewEnsemble(new HoldersSection(options).RunAsync),
         "embedded" => new EmbeddedSection(options).RunAsync,
+        "queues" => new QueuesSection(options).RunAsync,
         "startup" => OnNewEnsemble(ensemble => new StartupSection(options, ensemble).RunAsync(options.WarmUp)),
         "surge" => new SurgeSection(options).RunAsync,
         "backlog" => new BacklogSection(options).RunAsync,
@@ -49,7 +52,7 @@ catch (ArgumentException e)
     return 2;
 }
 
-if (Prerequisites.FindMissing(args[0]) is { } missing)
+if (Prerequisites.FindMissing(args[0], options) is { } missing)
 {
     Console.Error.WriteLine(missing);
     return 1;
@@ -72,6 +75,7 @@ static async Task RunAllAsync(BenchmarkOptions options)
     }
 
     await new EmbeddedSection(options).RunAsync();
+    await new QueuesSection(options).RunAsync();
     await new SurgeSection(options).RunAsync();
     await new BacklogSection(options).RunAsync();
     await new FailoverSection(options).RunAsync();

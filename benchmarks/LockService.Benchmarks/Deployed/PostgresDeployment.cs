@@ -1,4 +1,4 @@
-using LockService.Testing;
+using LockService.Benchmarks.Servers;
 using Npgsql;
 
 namespace LockService.Benchmarks.Deployed;
@@ -10,33 +10,19 @@ namespace LockService.Benchmarks.Deployed;
 /// </summary>
 internal sealed class PostgresDeployment : Deployment
 {
-    /// <summary>The directory in which Debian installs each version.</summary>
-    internal const string Installations = "/usr/lib/postgresql";
-
-    /// <summary>PostgreSQL does not run as root.</summary>
-    private const string Launcher = """
-        set -- sh -c '"$1/initdb" -A trust -U postgres data && exec "$1/postgres" -D data -p "$2" -k "" -N 250' - "$@"
-        [ "$(id -u)" != 0 ] || { chown nobody . && set -- setpriv --reuid nobody --regid nogroup --clear-groups "$@"; }
-        exec "$@"
-        """;
-
-    private readonly WatchedProcess _server;
+    private readonly PostgresServer _server;
     private readonly NpgsqlDataSource[] _zones;
 
-    private PostgresDeployment(WatchedProcess server, string version, int port)
-        : base($"PostgreSQL {version}", port)
+    private PostgresDeployment(PostgresServer server)
+        : base(PostgresServer.Description, server.Port)
     {
         _server = server;
-        _zones = [.. Links.Select(link => NpgsqlDataSource.Create(ConnectionString(link.Port)))];
+        _zones = [.. Links.Select(link => NpgsqlDataSource.Create(PostgresServer.ConnectionString(link.Port)))];
     }
 
     internal static async Task<PostgresDeployment> StartAsync()
     {
-        string installation = Directory.GetDirectories(Installations).Max()!;
-        int port = FreePort.Next();
-        WatchedProcess server = await WatchedProcess.StartAsync("sh", "-c", Launcher, "-", $"{installation}/bin", $"{port}");
-        await Eventually.TrueAsync("PostgreSQL accepts connections", () => AcceptsConnectionsAsync(port));
-        var deployment = new PostgresDeployment(server, Path.GetFileName(installation), port);
+        var deployment = new PostgresDeployment(await PostgresServer.StartAsync());
         await using NpgsqlCommand setUp = deployment
             ._zones[0]
             .CreateCommand(
@@ -70,22 +56,5 @@ internal sealed class PostgresDeployment : Deployment
         Array.ForEach(_zones, zone => zone.Dispose());
         _server.Dispose();
         return base.DisposeAsync();
-    }
-
-    private static string ConnectionString(int port) =>
-        $"Host=127.0.0.1;Port={port};Username=postgres;GSS Encryption Mode=Disable;No Reset On Close=true;Max Auto Prepare=3";
-
-    private static async Task<bool> AcceptsConnectionsAsync(int port)
-    {
-        try
-        {
-            await using var connection = new NpgsqlConnection(ConnectionString(port) + ";Pooling=false");
-            await connection.OpenAsync();
-            return true;
-        }
-        catch (NpgsqlException)
-        {
-            return false;
-        }
     }
 }

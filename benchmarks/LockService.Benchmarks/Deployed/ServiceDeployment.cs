@@ -16,9 +16,15 @@ internal sealed class ServiceDeployment(string name, int? leaderPort) : Deployme
     /// <summary>Whether requests have idempotency keys, as those of the client libraries do.</summary>
     internal bool SendsKeys { get; set; } = true;
 
+    internal int InstanceCount => _instances.Count;
+
+    /// <summary>Starts an instance in each zone.</summary>
+    internal Task StartAsync(string executable, string root) => StartAsync(executable, root, Links.Select(link => link.Port));
+
     /// <param name="executable">The path of the service's executable.</param>
     /// <param name="root">The root znode, which no other deployment may use.</param>
-    internal async Task StartAsync(string executable, string root)
+    /// <param name="ports">For each instance, the port at which it reaches ZooKeeper.</param>
+    internal async Task StartAsync(string executable, string root, IEnumerable<int> ports)
     {
         string[] settings =
         [
@@ -29,9 +35,9 @@ internal sealed class ServiceDeployment(string name, int? leaderPort) : Deployme
             // Otherwise an instance learns the servers' own addresses, and may leave its delayed link for a direct one.
             "--LockService:ZooKeeperFollowReconfiguration=false",
         ];
-        foreach (DelayProxy link in Links)
+        foreach (int port in ports)
         {
-            _instances.Add(await ServiceProcess.StartAsync(executable, $"127.0.0.1:{link.Port}", settings));
+            _instances.Add(await ServiceProcess.StartAsync(executable, $"127.0.0.1:{port}", settings));
             await _instances[^1].ReadyAsync();
         }
     }
@@ -61,7 +67,7 @@ internal sealed class ServiceDeployment(string name, int? leaderPort) : Deployme
     /// <exception cref="HttpRequestException">The call failed, or the lease was lost.</exception>
     internal async Task PostLeaseAsync(int zone, string path, JsonNode grant)
     {
-        JsonNode? result = await SendAsync(zone, path, $$"""{"leaseIds":["{{grant["leaseId"]}}"]}""", hasKey: false, expectedError: null);
+        JsonNode? result = await SendAsync(zone, path, $$"""{"leaseIds":["{{grant["leaseId"]}}"]}""", key: null, expectedError: null);
         if (result?["lost"] is JsonArray { Count: > 0 })
         {
             throw new HttpRequestException($"{path}: the lease was lost.", null, HttpStatusCode.Gone);
@@ -73,23 +79,31 @@ internal sealed class ServiceDeployment(string name, int? leaderPort) : Deployme
     /// <returns>The response's body; null if it is empty.</returns>
     /// <exception cref="HttpRequestException">The status is neither a success nor <paramref name="expectedError"/>.</exception>
     internal Task<JsonNode?> PostAsync(int zone, string path, string json, HttpStatusCode? expectedError = null) =>
-        SendAsync(zone, path, json, SendsKeys, expectedError);
+        SendAsync(zone, path, json, SendsKeys ? Guid.NewGuid().ToString("N") : null, expectedError);
 
     internal Uri AddressOf(int zone) => _instances[zone].Address;
 
-    private async Task<JsonNode?> SendAsync(int zone, string path, string json, bool hasKey, HttpStatusCode? expectedError)
+    /// <summary>Like <see cref="PostAsync"/>, with the given idempotency key or none.</summary>
+    internal async Task<JsonNode?> SendAsync(
+        int zone,
+        string path,
+        string json,
+        string? key,
+        HttpStatusCode? expectedError,
+        CancellationToken cancellationToken = default
+    )
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(_instances[zone].Address, "/v1/" + path))
         {
             Content = new StringContent(json, Encoding.UTF8, "application/json"),
         };
-        if (hasKey)
+        if (key is not null)
         {
-            request.Headers.Add("Idempotency-Key", Guid.NewGuid().ToString("N"));
+            request.Headers.Add("Idempotency-Key", key);
         }
 
-        using HttpResponseMessage response = await _http.SendAsync(request);
-        string body = await response.Content.ReadAsStringAsync();
+        using HttpResponseMessage response = await _http.SendAsync(request, cancellationToken);
+        string body = await response.Content.ReadAsStringAsync(cancellationToken);
         if (!response.IsSuccessStatusCode && response.StatusCode != expectedError)
         {
             throw new HttpRequestException($"{path}: {body}", null, response.StatusCode);

@@ -35,6 +35,11 @@ internal sealed class Driver(Library library, Process process) : IAsyncDisposabl
         return cycles - overhead;
     }
 
+    /// <summary>Starts a consumer whose handler does nothing, and stops it after a number of messages.</summary>
+    /// <returns>The time until it has stopped, which includes its last ack.</returns>
+    internal Task<TimeSpan> ConsumeAsync(string queue, int messages, int concurrency) =>
+        TimeAsync($$"""{"do":"work","name":"{{queue}}","count":{{messages}},"concurrency":{{concurrency}} }""", callers: 1);
+
     public async ValueTask DisposeAsync()
     {
         // A held lease keeps Node.js running.

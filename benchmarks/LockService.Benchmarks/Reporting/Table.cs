@@ -12,10 +12,10 @@ internal sealed record Table(string[] Head, IReadOnlyList<string[]> Rows)
             _ => $"{value:N0}",
         };
 
-    /// <summary>Removes a column, such as a system's, and the rows whose titles begin with its name.</summary>
+    /// <summary>Removes the columns and rows whose titles begin with a name, such as a system's.</summary>
     internal Table Without(string name)
     {
-        string[] Keep(string[] cells) => [.. cells.Where((_, column) => Head[column] != name)];
+        string[] Keep(string[] cells) => [.. cells.Where((_, column) => !Head[column].StartsWith(name, StringComparison.Ordinal))];
 
         return new Table(Keep(Head), [.. Rows.Where(row => !row[0].StartsWith(name, StringComparison.Ordinal)).Select(Keep)]);
     }
