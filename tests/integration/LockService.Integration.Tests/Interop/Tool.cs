@@ -34,7 +34,6 @@ internal static class Tool
         $"LOCKSERVICE_TEST_COMMAND={string.Join(' ', OrdinaryUser.Prefix)} '{ServiceProcess.Executable}' --LockService:StoreDeadlineMs=60000";
 
     /// <summary>Runs a tool listed in <c>dotnet-tools.json</c>. They roll forward, because PowerShell and Kiota ask for .NET 10.</summary>
-    /// <remarks>PowerShell stays at 7.6: version 7.7 needs a further package for each platform, which did not restore.</remarks>
     internal static async Task<string> RunDotnetToolAsync(params string[] command)
     {
         await s_dotnetTools.Value;
