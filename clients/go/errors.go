@@ -203,7 +203,7 @@ func parseProblem(baseURL string, response response) *Error {
 		delete(fields, "lost")
 		result.Problem, _ = json.Marshal(fields)
 	} else if status == 414 || status == 431 || (status == 400 && len(body) == 0) {
-		// The service's web server rejects malformed HTTP without a body, and would reject a retry too.
+		// The service's web server rejects malformed HTTP/2 without a body, and would reject a retry too.
 		result.Code = "invalid-request"
 		result.Detail = "the request's URL or headers are too large, or a name has U+0000; check names, reason and token"
 	}

@@ -103,7 +103,7 @@ export function isWaitTimeout({ code }: Schemas["Problem"]): boolean {
 /** Reads an error response. One from a proxy has no problem details, but may have a `Retry-After` header. */
 export function parseProblem(baseUrl: string, response: CompleteResponse): Schemas["Problem"] {
   const { status } = response;
-  // The service's web server rejects malformed HTTP without a body, and would reject a retry too.
+  // The service's web server rejects malformed HTTP/2 without a body, and would reject a retry too.
   if (!hasProblemType(response) && (status === 414 || status === 431 || (status === 400 && response.body.length === 0))) {
     const detail = "The request's URL or headers are too large, or a name has U+0000. Check names, reason and token.";
     return clientProblem("invalid-request", detail, status);

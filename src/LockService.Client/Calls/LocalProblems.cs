@@ -36,7 +36,7 @@ internal static class LocalProblems
         return problem with { RetryAfterMs = last.RetryAfterMs };
     }
 
-    /// <summary>The service's web server rejects malformed HTTP without a body, and would reject a retry too.</summary>
+    /// <summary>The service's web server rejects malformed HTTP/2 without a body, and would reject a retry too.</summary>
     internal static Problem Malformed(int status)
     {
         const string Detail = "The request's URL or headers are too large, or a name has U+0000. Check names, reason and token.";

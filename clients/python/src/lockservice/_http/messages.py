@@ -114,7 +114,7 @@ class Response:
                 error._out_of_time = out_of_time
             return error
         if self.status in (414, 431) or (self.status == 400 and not self.body):
-            # The service's web server rejects malformed HTTP without a body, and would reject a retry too.
+            # The service's web server rejects malformed HTTP/2 without a body, and would reject a retry too.
             detail = "The request's URL or headers are too large, or a name has U+0000. Check names, reason and token."
             return ServiceError({**problem, "code": "invalid-request", "detail": detail})
         # A proxy's status says nothing about the request, which the service may have applied.

@@ -41,7 +41,7 @@ record Problem(String code, int status, String detail, @Nullable Duration retryA
             retryAfter = Duration.ofSeconds(Long.parseLong(response.header("Retry-After")));
         }
         int status = response.status();
-        // The service's web server rejects malformed HTTP without a body, and would reject a retry too.
+        // The service's web server rejects malformed HTTP/2 without a body, and would reject a retry too.
         if (fields.isEmpty() && (status == 414 || status == 431 || (status == 400 && response.body().length == 0))) {
             String detail = "The request's URL or headers are too large, or a name has U+0000. Check names, reason and token.";
             return new Problem("invalid-request", status, detail, null, fields);
