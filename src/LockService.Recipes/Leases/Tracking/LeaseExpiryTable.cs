@@ -256,7 +256,7 @@ internal sealed class LeaseExpiryTable(
     /// <see cref="Remaining"/> counts from when this instance first saw the version, which can be almost a TTL after its write. The
     /// instance that wrote the version expires the lease sooner, and this value estimates when. It must not decide anything, because it
     /// rests on a wall clock. The writer needs a moment to end the lease. A lease that outlives the estimate by longer has probably lost its
-    /// writer, so this instance's countdown applies again. The only instance of an embedded store needs no estimate.
+    /// writer, so this instance's countdown applies again. So it does if no other instance is left, as after a restart of the only one.
     /// </remarks>
     internal TimeSpan? RemainingForDisplay(string path)
     {
@@ -269,7 +269,7 @@ internal sealed class LeaseExpiryTable(
 
             long now = clock.GetTimestamp();
             long end = CountdownEnd(lease);
-            if (lease.EstimatedEnd is { } estimate && !options.IsSoleInstance)
+            if (lease.EstimatedEnd is { } estimate && !instances.IsAlone && !options.IsSoleInstance)
             {
                 long endAtWriter = AfterOutages(lease, estimate);
                 if (now < endAtWriter + Ticks(s_reminderDelay))

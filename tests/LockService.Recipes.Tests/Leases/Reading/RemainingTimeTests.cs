@@ -51,6 +51,33 @@ public sealed class RemainingTimeTests
             Assert.InRange(state.RemainingDelay!.Value.TotalSeconds, 19, 21);
         });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Only_instance_shows_when_the_lock_will_be_free_after_its_restart(bool isInLockDelay) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using (CoordinationInstance stopped = cluster.Start())
+            {
+                TimeSpan lockDelay = TimeSpan.FromSeconds(isInLockDelay ? 60 : 0);
+                await TestInstances.GrantedAsync(stopped.Locks.AcquireAsync("l", s_options with { LockDelay = lockDelay }, default));
+                if (isInLockDelay)
+                {
+                    await stopped.Locks.ForceReleaseAsync("l", new ForceReleaseOptions { Caller = "operator" });
+                }
+            }
+
+            await cluster.PassAsync(TimeSpan.FromSeconds(7));
+            CoordinationInstance restarted = cluster.Start();
+            await cluster.PassAsync(TimeSpan.FromSeconds(20));
+
+            LeaseResourceState state = await restarted.Locks.GetAsync("l", default);
+
+            TimeSpan shownEnd = cluster.Now + (state.RemainingDelay ?? state.Holders[0].Remaining!.Value);
+            Assert.IsType<AcquireResult.Granted>(await restarted.Locks.AcquireAsync("l", s_options with { Wait = s_options.Ttl }, default));
+            Assert.InRange((cluster.Now - shownEnd).TotalSeconds, -1, 1);
+        });
+
     [Fact]
     public Task Shown_time_does_not_jump_up_while_a_living_writer_expires_the_lease() =>
         Scenario.RunAsync(async cluster =>
