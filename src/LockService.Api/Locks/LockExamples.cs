@@ -38,8 +38,8 @@ internal static class LockExamples
                 { "items": [{ "name": "report", "held": true, "mode": "exclusive", "holders": [{{Holder}}], "queueLength": 1, "holderCount": 1 }], "next": "report" }
                 """,
             ["getWaits"] = """
-                { "items": [{ "lock": "rates", "waiter": "billing-7", "blocker": "import-2", "holds": true, "waitingMs": 8100 },
-                            { "lock": "report", "waiter": "import-2", "blocker": "billing-7", "holds": true, "waitingMs": 7300 }],
+                { "items": [{ "lock": "rates", "waiter": "billing-7", "blocker": "import-2", "holds": true, "waitingMs": 8100, "position": 1 },
+                            { "lock": "report", "waiter": "import-2", "blocker": "billing-7", "holds": true, "waitingMs": 7300, "position": 1 }],
                   "deadlocks": [["billing-7", "import-2", "billing-7"]], "truncated": false,
                   "blocking": [{ "kind": "locks", "name": "export", "owner": "cron-1", "blockingMs": 720000 }] }
                 """,

@@ -71,6 +71,7 @@ internal static class LockTranslation
             [
                 .. graph.Waits.Select(wait => new WaitReply(wait.Lock, wait.Waiter, wait.Blocker, wait.Holds, wait.Waiting.ToMilliseconds())
                 {
+                    Position = wait.Position,
                     LockDelay = wait.IsDelay ? true : null,
                 }),
             ],

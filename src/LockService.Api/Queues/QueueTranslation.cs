@@ -149,6 +149,7 @@ internal static class QueueTranslation
         )
         {
             RemainingMs = message.Remaining?.ToMilliseconds(),
+            ExpiresInMs = message.ExpiresIn?.ToMilliseconds(),
             Revoked = message.IsRevoked ? true : null,
             BlockedBy = message.BlockedBy,
         };

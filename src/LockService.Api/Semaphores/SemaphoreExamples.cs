@@ -17,7 +17,7 @@ internal static class SemaphoreExamples
 
     private const string State = $$"""
         { "name": "licences", "limit": 5, "available": 3, "holders": [{{Holder}}],
-          "waiters": [{ "position": 1, "owner": "billing-8", "permits": 4, "waitingMs": 1200 }], "queueLength": 1 }
+          "waiters": [{ "position": 1, "owner": "billing-8", "permits": 4, "waitingMs": 1200 }], "queueLength": 1, "holderCount": 1, "inUse": 2 }
         """;
 
     internal static readonly Examples All = new("licences")

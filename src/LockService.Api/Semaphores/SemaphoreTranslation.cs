@@ -56,6 +56,7 @@ internal static class SemaphoreTranslation
         )
         {
             HolderCount = state.HolderCount,
+            InUse = state.InUse,
             Delays = state.Delays.ToReply(),
         };
 

@@ -43,6 +43,9 @@ public sealed record WaitReply(
     [property: Required] long WaitingMs
 )
 {
+    /// <summary>The waiter's queue position, starting at 1. A waiter can have several edges, and several waiters can share an owner.</summary>
+    public int? Position { get; init; }
+
     /// <summary>True if the blocker's lease has ended, and the waiter waits for its lock delay. Otherwise omitted.</summary>
     public bool? LockDelay { get; init; }
 }

@@ -141,6 +141,12 @@ public sealed record QueueMessageReply(
     /// <summary>The time until the lease expires unless it is extended, in milliseconds (for display). Omitted unless the message is leased.</summary>
     public long? RemainingMs { get; init; }
 
+    /// <summary>
+    /// The time until the message's `ttlMs` expires, in milliseconds. A leased message then stays, with 0, until its lease ends. Omitted if
+    /// the message has no TTL.
+    /// </summary>
+    public long? ExpiresInMs { get; init; }
+
     /// <summary>True if the message is leased, but the lease has been revoked and is running out. Omitted otherwise.</summary>
     public bool? Revoked { get; init; }
 

@@ -23,6 +23,9 @@ public sealed record SemaphoreReply(
     /// <summary>The total number of holders.</summary>
     public int? HolderCount { get; init; }
 
+    /// <summary>The number of permits that holders and delays have. It can exceed a `limit` that was lowered.</summary>
+    public int? InUse { get; init; }
+
     /// <summary>The delays that keep permits for one TTL after the record of their lease was lost, up to 100; omitted if there are none.</summary>
     public IReadOnlyList<DelayReply>? Delays { get; init; }
 }

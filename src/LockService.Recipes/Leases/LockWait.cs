@@ -8,6 +8,9 @@ namespace LockService.Recipes.Leases;
 /// <param name="Waiting">The approximate time for which the waiter has waited.</param>
 public sealed record LockWait(string Lock, string Waiter, string Blocker, bool Holds, TimeSpan Waiting)
 {
+    /// <summary>The waiter's queue position, starting at 1.</summary>
+    public int Position { get; init; }
+
     /// <summary>Whether the blocker is a former holder whose lock delay is running. A delay ends by itself, so it is in no deadlock.</summary>
     public bool IsDelay { get; init; }
 }

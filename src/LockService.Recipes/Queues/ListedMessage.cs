@@ -28,6 +28,9 @@ public sealed record ListedMessage(
     /// <summary>About how long until the lease expires unless it is extended; null if the message is not leased.</summary>
     public TimeSpan? Remaining { get; init; }
 
+    /// <summary>The time until the message's TTL expires; null if it has none. A leased message is deleted only when its lease ends.</summary>
+    public TimeSpan? ExpiresIn { get; init; }
+
     /// <summary>Whether the message is leased, but an operator has revoked the lease.</summary>
     public bool IsRevoked { get; init; }
 

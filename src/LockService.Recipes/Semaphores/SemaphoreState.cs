@@ -24,6 +24,9 @@ public sealed record SemaphoreState(
     /// <inheritdoc cref="LeaseResourceState.HolderCount"/>
     public int HolderCount { get; init; }
 
+    /// <summary>The number of permits that holders and delays have. It can exceed a limit that was lowered.</summary>
+    public int InUse { get; init; }
+
     /// <inheritdoc cref="LeaseResourceState.Delays"/>
     public IReadOnlyList<DelaySummary> Delays { get; init; } = [];
 
@@ -39,6 +42,7 @@ public sealed record SemaphoreState(
         {
             Version = state.Limit is { IsSet: true } set ? set.SetBy : null,
             HolderCount = state.HolderCount,
+            InUse = state.Held,
             Delays = state.Delays,
         };
 }

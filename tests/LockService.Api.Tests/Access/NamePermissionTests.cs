@@ -176,7 +176,7 @@ public sealed class NamePermissionTests(KeyedService service) : IClassFixture<Ke
         );
 
         JsonNode wait = Assert.Single(seen.Json["items"]!.AsArray())!;
-        Assert.Equal(["lock", "waiter", "blocker", "holds", "waitingMs"], wait.AsObject().Select(member => member.Key));
+        Assert.Equal(["lock", "waiter", "blocker", "holds", "waitingMs", "position"], wait.AsObject().Select(member => member.Key));
         Assert.Equal(names[1], (string)wait["lock"]!);
         Assert.Equal("waiter holder", $"{wait["waiter"]} {wait["blocker"]}");
         Assert.Empty(seen.Json["deadlocks"]!.AsArray());

@@ -23,7 +23,7 @@ public class SemaphoreEndpointTests(ServiceFixture fixture)
         Assert.Equal((2, 45_000), (granted.Number("permits"), granted.Number("ttlMs")));
         Response state = (await fixture.Caller.GetAsync(_semaphore)).Expect(200);
         Assert.Equal(
-            ["name", "limit", "available", "holders", "waiters", "queueLength", "holderCount"],
+            ["name", "limit", "available", "holders", "waiters", "queueLength", "holderCount", "inUse"],
             state.Json.Select(member => member.Key)
         );
         Assert.Equal((5, 3), (state.Number("limit"), state.Number("available")));

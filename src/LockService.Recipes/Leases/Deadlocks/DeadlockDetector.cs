@@ -8,7 +8,7 @@ namespace LockService.Recipes.Leases.Deadlocks;
 /// <summary>Builds the wait-for graph of all locks, and finds cycles of owners in it.</summary>
 /// <remarks>
 /// A cycle is only a possible deadlock. If several threads use one owner name, the thread that waits need not be the one that holds the lock,
-/// and the service cannot always tell (<see cref="WaitEdge.WithoutOtherThreads"/>).
+/// and the service cannot always tell (<see cref="CycleSearch"/>).
 /// <para>
 /// The documents are read one after another, so the graph is not a snapshot and can contain a cycle that never existed. A cycle is
 /// therefore reported only if a second read still finds all its waiters and holders. Their names are never reused, so none of them can have
@@ -28,15 +28,13 @@ internal sealed class DeadlockDetector(LeaseStore leaseStore, ContendedLockFinde
     {
         (List<WaitEdge> edges, bool isTruncated) = await ReadEdgesAsync(isWanted, cancellationToken);
         var deadlocks = new List<IReadOnlyList<string>>();
-        foreach (
-            IReadOnlyList<WaitEdge> deadlock in new CycleSearch(
-                WaitEdge.WithoutOtherThreads([.. edges.Where(edge => !edge.Wait.IsDelay)])
-            ).FindAll()
-        )
+        foreach (IReadOnlyList<WaitEdge> deadlock in new CycleSearch([.. edges.Where(edge => !edge.Wait.IsDelay)]).FindAll())
         {
             if (await IsStillPresentAsync(deadlock, cancellationToken))
             {
-                deadlocks.Add([.. deadlock.Select(edge => edge.Wait.Waiter), deadlock[0].Wait.Waiter]);
+                // A cycle can pass through consecutive requests of one owner.
+                string[] owners = [.. deadlock.Where(edge => edge.Wait.Waiter != edge.Wait.Blocker).Select(edge => edge.Wait.Waiter)];
+                deadlocks.Add([.. owners, owners[0]]);
             }
         }
 

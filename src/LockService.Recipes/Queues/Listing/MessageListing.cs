@@ -267,6 +267,7 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, DeliveryE
             Owner = current?.Owner,
             HeldFor = current is null ? null : TimeSpan.FromMilliseconds(Math.Max(0, sharedClock.WallMs - current.AtMs)),
             Remaining = record is { State: DeliveryState.Leased } ? expiryTracker.TrackForDisplay(tree.Delivery(name), delivery!) : null,
+            ExpiresIn = name.ExpiresAt == 0 ? null : TimeSpan.FromMilliseconds(Math.Max(0, name.ExpiresAt - sharedClock.Now)),
             IsRevoked = record is { IsRevoked: true },
             Deliveries = record?.Deliveries ?? [],
         };

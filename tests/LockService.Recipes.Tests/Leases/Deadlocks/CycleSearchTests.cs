@@ -19,7 +19,7 @@ public sealed class CycleSearchTests
             [
                 .. Enumerable.Range(0, random.Next(1, 12)).Select(_ => (random.Next(owners), random.Next(owners))),
             ];
-            var deadlocks = new CycleSearch(waits.Select(wait => Edge(wait.From, wait.To)));
+            var deadlocks = new CycleSearch([.. waits.Select(wait => Edge(wait.From, wait.To))]);
             bool[] caught = [.. Enumerable.Range(0, owners).Select(owner => IsCaught(owner, waits))];
 
             List<IReadOnlyList<WaitEdge>> found = [.. deadlocks.FindAll()];
@@ -44,8 +44,8 @@ public sealed class CycleSearchTests
         const int length = 100_000;
         IEnumerable<WaitEdge> queue = Enumerable.Range(1, length).Select(i => Edge(i, i - 1));
 
-        Assert.Empty(new CycleSearch(queue).FindAll());
-        Assert.Equal(length + 1, Assert.Single(new CycleSearch(queue.Append(Edge(0, length))).FindAll()).Count);
+        Assert.Empty(new CycleSearch([.. queue]).FindAll());
+        Assert.Equal(length + 1, Assert.Single(new CycleSearch([.. queue, Edge(0, length)]).FindAll()).Count);
     }
 
     /// <summary>Whether an owner is on a wait cycle that includes at least one other owner.</summary>

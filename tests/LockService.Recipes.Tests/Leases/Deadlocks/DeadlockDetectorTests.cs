@@ -117,6 +117,130 @@ public sealed class DeadlockDetectorTests
             Assert.False(writer.IsCompleted);
         });
 
+    /// <summary>The second writer shares the first one's owner name. It must not hide that the first writer keeps the readers out.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public Task Deadlock_through_the_second_reader_behind_a_writer_is_detected_and_its_holders_are_measured(int writers) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.Start();
+            await RequestAsync(
+                cluster,
+                instance,
+                new("reader-1", "catalog", LockMode.Shared),
+                new("reader-3", "index", LockMode.Exclusive)
+            );
+            await RequestAsync(cluster, instance, [.. Enumerable.Repeat(new Request("writer", "catalog", LockMode.Exclusive), writers)]);
+            await RequestAsync(
+                cluster,
+                instance,
+                new("reader-2", "catalog", LockMode.Shared),
+                new("reader-3", "catalog", LockMode.Shared),
+                new("reader-1", "index", LockMode.Exclusive)
+            );
+
+            WaitGraph graph = await instance.Locks.GetWaitsAsync(_ => true, default);
+
+            Assert.Equal(["reader-1", "reader-2", "reader-3", "writer"], graph.Waits.Select(wait => wait.Waiter).Distinct().Order());
+            Assert.Equal(["reader-1", "reader-3", "writer"], Assert.Single(graph.Deadlocks).Skip(1).Order());
+            await cluster.PassAsync(TimeSpan.FromMinutes(3));
+            IEnumerable<BlockingHolder> blocking = await instance.Locks.GetBlockingAsync(default);
+            Assert.Equal(
+                ["reader-1", "reader-3"],
+                blocking.Where(holder => holder.Blocking.TotalMinutes > 1).Select(holder => holder.Owner).Order()
+            );
+        });
+
+    /// <summary>Each letter is a request of a server whose threads share one owner name. Capitals are exclusive.</summary>
+    [Theory]
+    [InlineData("abAb")]
+    [InlineData("aAa")]
+    [InlineData("aBba")]
+    [InlineData("abBAab")]
+    public Task Reading_and_writing_threads_that_queue_for_one_lock_are_not_reported_as_a_deadlock(string owners) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            foreach (char owner in owners)
+            {
+                LockMode mode = char.IsUpper(owner) ? LockMode.Exclusive : LockMode.Shared;
+                await RequestAsync(cluster, instance, new Request($"{char.ToLowerInvariant(owner)}", "one", mode));
+            }
+
+            Assert.Empty((await instance.Locks.GetWaitsAsync(_ => true, default)).Deadlocks);
+        });
+
+    /// <summary>
+    /// In the naive graph, a waiter waits for every incompatible request ahead of it, and a holder for every waiting request of its owner.
+    /// </summary>
+    [Fact]
+    public Task Random_queues_have_the_waiters_and_deadlocks_of_a_naive_graph() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            int withDeadlock = 0;
+            for (int seed = 0; seed < 60; seed++)
+            {
+                var random = new Random(seed);
+                string prefix = $"{seed}-";
+                Request[] requests =
+                [
+                    .. Enumerable
+                        .Range(0, random.Next(8, 20))
+                        .Select(_ => new Request(
+                            $"{random.Next(7)}",
+                            $"{prefix}{random.Next(3)}",
+                            random.Next(3) == 0 ? LockMode.Exclusive : LockMode.Shared
+                        ))
+                        .DistinctBy(request => (request.Owner, request.Lock)),
+                ];
+                using var hangUp = new CancellationTokenSource();
+                foreach (Request request in requests)
+                {
+                    _ = instance.Locks.AcquireAsync(
+                        request.Lock,
+                        For(request.Owner, seconds: 60) with
+                        {
+                            Mode = request.Mode,
+                        },
+                        hangUp.Token
+                    );
+                    await cluster.PassAsync(s_moment);
+                }
+
+                WaitGraph graph = await instance.Locks.GetWaitsAsync(name => name.StartsWith(prefix, StringComparison.Ordinal), default);
+
+                Request[] waiting = Array.FindAll(requests, request => Ahead(request).Any());
+                Assert.True(
+                    waiting
+                        .Select(request => (request.Owner, request.Lock))
+                        .ToHashSet()
+                        .SetEquals(graph.Waits.Select(wait => (wait.Waiter, wait.Lock))),
+                    $"the waiters of seed {seed}"
+                );
+                HashSet<Request> stuck = [.. requests];
+                while (stuck.FirstOrDefault(request => !WaitsFor(request).Any(stuck.Contains)) is { } finished)
+                {
+                    stuck.Remove(finished);
+                }
+
+                Assert.True(stuck.Count > 0 == graph.Deadlocks.Count > 0, $"the deadlocks of seed {seed}");
+                withDeadlock += Math.Min(1, graph.Deadlocks.Count);
+                await hangUp.CancelAsync();
+
+                IEnumerable<Request> Ahead(Request request) =>
+                    requests
+                        .TakeWhile(other => other != request)
+                        .Where(other => other.Lock == request.Lock && (other.Mode, request.Mode) is not (LockMode.Shared, LockMode.Shared));
+
+                IEnumerable<Request> WaitsFor(Request request) =>
+                    waiting.Contains(request) ? Ahead(request) : waiting.Where(other => other.Owner == request.Owner);
+            }
+
+            Assert.InRange(withDeadlock, 5, 55);
+        });
+
     [Fact]
     public Task Owner_that_releases_before_waiting_for_the_next_lock_is_not_reported_as_deadlocked() =>
         Scenario.RunAsync(async cluster =>
@@ -220,6 +344,16 @@ public sealed class DeadlockDetectorTests
             Assert.Equal((10_000, true), (graph.Waits.Count, graph.IsTruncated));
         });
 
+    /// <summary>Sends the requests one after another. Each is granted, or waits for five minutes.</summary>
+    private static async Task RequestAsync(VirtualCluster cluster, CoordinationInstance instance, params Request[] requests)
+    {
+        foreach (Request request in requests)
+        {
+            _ = instance.Locks.AcquireAsync(request.Lock, For(request.Owner, seconds: 300) with { Mode = request.Mode }, default);
+            await cluster.PassAsync(s_moment);
+        }
+    }
+
     private static AcquireOptions For(string owner, int seconds = 0) =>
         new()
         {
@@ -227,4 +361,6 @@ public sealed class DeadlockDetectorTests
             Ttl = TimeSpan.FromMinutes(5),
             Wait = TimeSpan.FromSeconds(seconds),
         };
+
+    private sealed record Request(string Owner, string Lock, LockMode Mode);
 }
