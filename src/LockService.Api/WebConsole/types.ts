@@ -103,7 +103,9 @@ export interface Kind<Item, State = Item> {
   load?: (name: string, signal: AbortSignal) => Promise<{ body: State; headers: Headers }>;
   events?: (name: string) => { path: string; query?: Query };
   status: (state: Timed<State>, waits?: Waits | null) => Label[];
-  show: (state: Timed<State>) => Child;
+  /** The leases and delays whose remaining times the detail view counts down. */
+  leases?: (state: State) => { remainingMs?: number | null }[];
+  show: (state: Loaded<State>) => Child;
   /** Creates an additional panel of the detail view. */
   more?: (name: string, subject: Subject<Loaded<State>>) => (state: Loaded<State>) => Child;
   actions: (state: Loaded<State>, name: string) => (Action<Loaded<State>> | false)[];
@@ -140,6 +142,8 @@ export interface Change<State> {
   run: (values: Record<string, string>, send: Send, expected: State) => Promise<unknown>;
   /** A button that appears after a conflict, and calls `run` with the current state once that is displayed. A revocation has none. */
   anyway?: string;
+  /** Why `anyway` is not offered for the current state, if it is not. */
+  obstacle?: (current: State) => string | false;
   /** The report of success. */
   done?: string;
 }
@@ -205,6 +209,9 @@ export interface Metrics {
 
 /** The wait-for graph. */
 export type Waits = Timed<Api["WaitsReply"]> & { deadlockedLocks: Set<string> };
+
+/** The edges from one waiting request to its holders or, if it is compatible with all of them, to the waiter ahead of it. */
+export type Waiter = Api["WaitReply"][];
 
 export interface GraphNode {
   owner: string;

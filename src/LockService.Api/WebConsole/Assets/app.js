@@ -3,7 +3,7 @@
 import { messageOf } from "./api.js";
 import { config } from "./config.js";
 import { byId, h, show } from "./dom.js";
-import { list } from "./list.js";
+import { forgetLists, list } from "./list.js";
 import { locks } from "./locks.js";
 import { elections, groups } from "./members.js";
 import { counters, rateLimits } from "./numbers.js";
@@ -11,7 +11,7 @@ import { overview } from "./overview.js";
 import { ownersView } from "./owners.js";
 import { Page } from "./page.js";
 import { empty, heading } from "./parts.js";
-import { showPrincipal } from "./principal.js";
+import { hasPrincipalChanged, showPrincipal } from "./principal.js";
 import { queues } from "./queues.js";
 import { resource } from "./resource.js";
 import { semaphores } from "./semaphores.js";
@@ -48,7 +48,7 @@ let isAfterG = false;
 
 addEventListener("hashchange", open);
 addEventListener("keydown", press);
-addEventListener("signin", () => showPrincipal());
+addEventListener("signin", discardOthersData);
 byId("skip").onclick = () => main.focus();
 open();
 
@@ -91,6 +91,15 @@ function open(event) {
     scrollTo(0, page.top);
     main.focus({ preventScroll: true });
   }
+}
+
+/** Opens the view again after a sign-in as another principal, which may not be allowed to read what the view shows. */
+async function discardOthersData() {
+  if (!(await hasPrincipalChanged())) return;
+  // A list saves its rows when it closes.
+  page?.close();
+  forgetLists();
+  open();
 }
 
 /** @param {string} current */

@@ -183,8 +183,10 @@ async function open(label, subject, describe) {
     [hasConflict, expected, key, result] = [true, null, newKey(), problem(why)];
     draw();
     try {
-      expected = await subject.read(closed.signal);
-      result = stateAfter(why, expected);
+      const current = await subject.read(closed.signal);
+      const obstacle = current !== null && change && change.obstacle?.(current);
+      expected = obstacle ? null : current;
+      result = stateAfter(obstacle ? `${why} ${obstacle}` : why, current);
     } catch (e) {
       result = problem(`${why} The current state could not be read. ${messageOf(e)}`);
     }

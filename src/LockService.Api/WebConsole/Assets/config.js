@@ -156,11 +156,14 @@ function versions(name, subject) {
 const bodyOf = async (name, version, signal) =>
   textOf((await readResponse(pathOf("config", name), { query: { version }, signal, raw: true })).bytes);
 
+/** @type {(entry: Pick<ConfigState, "versions">, version: number) => string | undefined} */
+const timeOf = ({ versions }, version) => versions.find((item) => item.version === version)?.modifiedAt;
+
 /**
  * @param {ConfigState} entry
  * @param {number} version
  * @param {AbortSignal} signal
- * @returns {Promise<Change<Tagged>>}
+ * @returns {Promise<Change<Tagged<ConfigState>>>}
  */
 const restore = async ({ key, ...entry }, version, signal) => ({
   title: `Restore version ${version} of “${key}”?`,
@@ -171,6 +174,9 @@ const restore = async ({ key, ...entry }, version, signal) => ({
   run: (query, send, expected) =>
     send("POST", `${pathOf("config", key)}/rollback`, { query, body: { version }, headers: ifMatch(expected) }),
   anyway: "Restore anyway",
+  // A key that was deleted counts its versions from 1 again, so the same number can name a value that the dialog has not shown.
+  obstacle: (current) =>
+    timeOf(current, version) !== timeOf(entry, version) && `The version ${version} that this dialog shows is no longer in its history.`,
   done: `Restored version ${version}.`,
 });
 

@@ -33,7 +33,7 @@ export const now = () => Date.now() + ahead;
 export const since = (time) => Math.max(0, now() - Date.parse(time));
 
 /**
- * A duration in its two largest units: `3 min 12 s`.
+ * An age or a remaining time, rounded down to its two largest units: `3 min 12 s`. A setting needs `exactly`.
  * @param {number} ms
  */
 export function duration(ms) {
@@ -44,6 +44,21 @@ export function duration(ms) {
   const [nextName, nextLength] = units[first + 1] ?? [];
   const rest = nextLength ? Math.floor((ms % length) / nextLength) : 0;
   return rest ? `${whole} ${name} ${rest} ${nextName}` : `${whole} ${name}`;
+}
+
+/**
+ * A duration to the millisecond: `1 h 2 min 1.5 s`.
+ * @param {number} ms
+ */
+export function exactly(ms) {
+  if (ms < 1000) return `${ms} ms`;
+  return units
+    .flatMap(([name, length], i) => {
+      const amount = (ms % (units[i - 1]?.[1] ?? Infinity)) / length;
+      const shown = name === "s" ? amount : Math.floor(amount);
+      return shown > 0 ? `${shown} ${name}` : [];
+    })
+    .join(" ");
 }
 
 /**

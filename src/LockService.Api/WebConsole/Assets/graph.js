@@ -1,9 +1,19 @@
 // Lays out the wait-for graph. Each waiter is placed to the right of its blockers, so the root blockers are in the left column.
 
-/** @import { Api, Component, GraphLine, GraphNode } from "../types.js" */
+/** @import { Api, Component, GraphLine, GraphNode, Waiter } from "../types.js" */
 
 /** Beyond this number, waiters that have the same blockers and block no one are collapsed into one node. */
 const maxAlike = 4;
+
+/**
+ * Groups the edges by waiting request. Its edges to other waiters are left out if a holder blocks it too, because they would crowd a queue.
+ * @param {Api["WaitReply"][]} waits
+ * @returns {Waiter[]}
+ */
+export const waitersOf = (waits) =>
+  [...Map.groupBy(waits, (wait) => `${wait.position} ${wait.lock}`).values()].map((edges) =>
+    edges.some((edge) => edge.holds) ? edges.filter((edge) => edge.holds) : edges,
+  );
 
 /**
  * Lays out each connected component: those with a deadlock first, then by size. Each has `lines`, and `nodes` with a `column` and
@@ -12,8 +22,11 @@ const maxAlike = 4;
  * @param {string[][]} deadlocks
  */
 export function layouts(waits, deadlocks) {
-  const edges = waits.filter((wait) => wait.waiter !== wait.blocker);
   const deadlocked = new Set(deadlocks.flatMap((deadlock) => deadlock.slice(1).map((owner, i) => pairOf(deadlock[i], owner))));
+  const nearest = new Set(waitersOf(waits).flat());
+  const edges = waits.filter(
+    (wait) => wait.waiter !== wait.blocker && (nearest.has(wait) || deadlocked.has(pairOf(wait.waiter, wait.blocker))),
+  );
   /** @type {Map<string, GraphNode>} */
   const nodes = new Map();
   for (const edge of edges) {
@@ -21,11 +34,10 @@ export function layouts(waits, deadlocks) {
     nodeOf(edge.blocker).blocks.push(edge);
   }
 
-  const drawn = edges.filter((edge) => edge.holds || deadlocked.has(pairOf(edge.waiter, edge.blocker)));
   const found = components(nodes).map((members) =>
     draw(
       members,
-      drawn.filter((edge) => members.has(edge.waiter)),
+      edges.filter((edge) => members.has(edge.waiter)),
       deadlocked,
     ),
   );
@@ -136,10 +148,9 @@ function depthFirst(nodes, lines) {
  */
 function joinAlike(members) {
   const shown = new Map(members);
-  const last = [...members.values()].filter((node) => node.waits.length > 0 && node.blocks.every((edge) => !edge.holds));
+  const last = [...members.values()].filter((node) => node.waits.length > 0 && node.blocks.length === 0);
   const alike = Map.groupBy(last, (node) =>
     node.waits
-      .filter((edge) => edge.holds)
       .map((edge) => `${edge.lock}\n${edge.blocker}`)
       .sort()
       .join("\n\n"),
@@ -164,7 +175,7 @@ function joinAlike(members) {
 function columnOf(node, shown, above) {
   if (node.column >= 0 || above.has(node)) return node.column;
   above.add(node);
-  const blockers = node.waits.filter((edge) => edge.holds).flatMap((edge) => shown.get(edge.blocker) ?? []);
+  const blockers = node.waits.flatMap((edge) => shown.get(edge.blocker) ?? []);
   node.column = Math.max(-1, ...blockers.map((blocker) => columnOf(blocker, shown, above))) + 1;
   above.delete(node);
   return node.column;

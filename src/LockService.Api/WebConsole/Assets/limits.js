@@ -19,9 +19,11 @@ const shownFrom = 0.5;
  */
 const gauges = [
   { gauge: "lockservice_store_size", unit: "_bytes", title: () => "Stored data" },
+  { gauge: "lockservice_store_principal_size", unit: "_bytes", title: () => "Stored data of one principal" },
   { gauge: "lockservice_idempotency_size", unit: "_bytes", title: () => "Idempotency records" },
   { gauge: "lockservice_idempotency_principal_size", unit: "_bytes", title: () => "Idempotency records of one principal" },
   { gauge: "lockservice_store_names", title: ({ kind }) => `Number of ${kind}` },
+  { gauge: "lockservice_store_principal_names", title: ({ kind }) => `Number of ${kind} of one principal` },
   { gauge: "lockservice_waiters", title: (labels) => `Requests waiting for ${labels.for} at this instance` },
 ];
 

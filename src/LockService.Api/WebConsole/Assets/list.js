@@ -19,6 +19,8 @@ const overscan = 15;
  */
 const lists = new Map();
 
+export const forgetLists = () => lists.clear();
+
 /**
  * @template {Named} Item
  * @template {object} State
@@ -32,7 +34,7 @@ export function list(kind, page) {
   const saved = lists.get(kind.path)?.address === addressOf("", filter) ? lists.get(kind.path) : undefined;
   let reading = start(/** @type {Reading<Rows<Item>> | undefined} */ (saved?.reading));
   /**
-   * The results of the previous search, which stay visible until the new ones arrive.
+   * The results of the previous search that also match the new prefix. They stay visible until the new results arrive.
    * @type {Rows<Item> | undefined}
    */
   let previous;
@@ -68,7 +70,7 @@ export function list(kind, page) {
       tabs({ "": "All names", one: "By folder" }, filter.level, (level) => search({ level })),
     ),
     filter.level && parents(),
-    previous?.seen && !reading.value && !reading.error ? table(previous) : reading.show(content, isSorted()),
+    previous?.all.length && !reading.value && !reading.error ? table(previous) : reading.show(content, isSorted()),
   ];
 
   function isSorted() {
@@ -93,7 +95,8 @@ export function list(kind, page) {
   /** @param {Partial<typeof filter>} change */
   function search(change) {
     page.setQuery(Object.assign(filter, change));
-    previous = reading.value ?? previous;
+    const rows = reading.value ?? previous;
+    previous = rows && { ...rows, all: rows.all.filter((row) => row.name.startsWith(filter.prefix)) };
     reading.stop();
     reading = start();
   }

@@ -2,11 +2,11 @@
 
 import { pathOf } from "./api.js";
 import { h } from "./dom.js";
-import { reason } from "./fields.js";
-import { count, counted, duration, since } from "./format.js";
+import { holderChoice, reason } from "./fields.js";
+import { count, counted, duration, exactly, since } from "./format.js";
 import { chip, panel, truncated } from "./parts.js";
-import { holderCountOf, holdersAndWaiters, idsOf } from "./timeline.js";
-import { held, leftOf, track } from "./times.js";
+import { holderCountOf, holdersAndWaiters, idsOf, leasesOf } from "./timeline.js";
+import { held, leftOf, timeLeft, track } from "./times.js";
 import { watchWaits } from "./waits.js";
 
 /** @import { Action, Api, Kind, Label, Timed, Waits } from "../types.js" */
@@ -36,6 +36,9 @@ const deadlock = ["possible deadlock", "bad"];
  */
 const waitersOf = (lock, seen) => (seen?.deadlockedLocks.has(lock.name) ? chip(...deadlock) : waiting(lock.queueLength));
 
+/** @param {Timed<Api["ListedLockReply"]>} lock */
+const delayOf = (lock) => leftOf({ remainingMs: lock.lockDelayRemainingMs }, lock) ?? 0;
+
 /**
  * The row of a lock that has no holder but is in its lock delay.
  * @param {Timed<Api["ListedLockReply"]>} lock
@@ -43,8 +46,8 @@ const waitersOf = (lock, seen) => (seen?.deadlockedLocks.has(lock.name) ? chip(.
  */
 const blockedRow = (lock, scale) => [
   h("span", { class: "holders" }, chip("lock delay", "bad")),
-  track(held(scale, 0, leftOf({ remainingMs: lock.lockDelayRemainingMs }, lock))),
-  h("span", { class: "dim" }, `free in ${duration(lock.lockDelayRemainingMs ?? 0)}`),
+  track(held(scale, 0, delayOf(lock))),
+  h("span", { class: "dim" }, `free in ${timeLeft(delayOf(lock))}`),
   waiting(lock.queueLength),
 ];
 
@@ -62,12 +65,12 @@ export const waiting = (number) => (number > 0 ? chip(counted(number, "waiter"),
 export const line = (number) => (number > 0 ? [[counted(number, "waiter"), "waits"]] : []);
 
 /**
- * @param {Api["LockReply"]} lock
+ * @param {Timed<Api["LockReply"]>} lock
  * @returns {Label}
  */
 function stateOf(lock) {
   if (lock.held) return [lock.mode === "shared" ? `${count(holderCountOf(lock))} shared` : "held", "good"];
-  return lock.lockDelayRemainingMs ? [`unavailable for ${duration(lock.lockDelayRemainingMs)}`, "bad"] : ["free", ""];
+  return lock.delays ? [`unavailable for ${timeLeft(delayOf(lock))}`, "bad"] : ["free", ""];
 }
 
 /** @type {Kind<Api["ListedLockReply"], Api["LockReply"]>} */
@@ -89,7 +92,7 @@ export const locks = {
       : [holders(lock), track(held(scale, ageOf(lock), leftOf(lock.holders[0], lock))), duration(ageOf(lock)), waitersOf(lock, seen)],
 
   summary: (lock, seen) => [
-    lock.held ? `held for ${duration(ageOf(lock))}` : `free in ${duration(lock.lockDelayRemainingMs ?? 0)}`,
+    lock.held ? `held for ${duration(ageOf(lock))}` : `free in ${timeLeft(delayOf(lock))}`,
     lock.queueLength > 0 && waitersOf(lock, seen),
     lock.held && holders(lock),
   ],
@@ -98,10 +101,33 @@ export const locks = {
 
   events: (name) => ({ path: `${pathOf("locks", name)}/events` }),
 
+  leases: leasesOf,
+
   show: (lock) => panel("State", holdersAndWaiters(lock)),
 
-  actions: (lock) => [idsOf(lock.held ? lock.holders : lock.delays).length > 0 && forceRelease(lock)],
+  actions: (lock) => [
+    holderCountOf(lock) > 1 && idsOf(lock.holders).length > 0 && revokeHolder(lock),
+    idsOf(lock.held ? lock.holders : lock.delays).length > 0 && forceRelease(lock),
+  ],
 };
+
+/**
+ * @param {Api["LockReply"]} lock
+ * @returns {Action<unknown>}
+ */
+const revokeHolder = (lock) => ({
+  label: "Revoke one holder…",
+  title: `Revoke one holder of “${lock.name}”?`,
+  text: [
+    "The holder loses its lease immediately, but may keep working until it notices. The other holders keep the lock.",
+    lock.holders.some((holder) => holder.lockDelayMs) && " If the holder has a lock delay, no waiter gets the lock during that delay.",
+  ],
+  fields: [holderChoice(lock), reason],
+  button: "Revoke holder",
+  danger: true,
+  run: (query, send) => send("DELETE", pathOf("locks", lock.name), { query }),
+  done: "Revoked the holder.",
+});
 
 /**
  * A request can name only the holders that the service lists with an id, so any others keep the lock.
@@ -129,7 +155,7 @@ function forceRelease(lock) {
         : `The lock delay ends now instead of in ${duration(lockDelayRemainingMs ?? 0)}. The previous holder may still be working. `,
       others > 0 && `${counted(others, "other holder keeps", "other holders keep")} the lock until you force-release it again. `,
       bridged > 0 && `${counted(bridged, "Curator or kazoo client")} cannot be revoked, and will keep the lock. `,
-      delay > 0 && `A lock delay of ${duration(delay)} comes first, during which no waiter gets the lock. `,
+      delay > 0 && `A lock delay of ${exactly(delay)} comes first, during which no waiter gets the lock. `,
       first ? `The next waiter is ${first.owner}.` : "There are no waiters.",
     ],
     names: holders.length > 1 ? holders.map((holder) => holder.owner) : [],

@@ -39,6 +39,7 @@ export const elections = {
   summary: (election) => [`${standbys(election)} waiting · leader`, truncated(election.leader?.candidate ?? "none")],
   status: (election) => [election.leader ? ["has a leader", "good"] : ["no leader", "bad"]],
   events: (name) => ({ path: `${pathOf("elections", name)}/events` }),
+  leases: ({ leader }) => (leader ? [leader] : []),
   actions: ({ leader, candidates }, name) => [
     leader != null && {
       label: "Remove leader…",
@@ -109,6 +110,7 @@ export const groups = {
     ...(delays.length > 0 ? [delayed(delays)] : []),
   ],
   events: (name) => ({ path: `${pathOf("groups", name)}/events` }),
+  leases: ({ members, delays = [] }) => [...members, ...delays],
   actions: ({ members, delays = [] }, name) => [
     delays.length > 0 && {
       label: "End partition delay…",

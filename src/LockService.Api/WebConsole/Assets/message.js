@@ -1,6 +1,6 @@
 // The drawer that shows one message of a queue, with its body, its delivery history and the actions on it.
 
-import { orNull, pathOf, read } from "./api.js";
+import { asOf, orNull, pathOf, read } from "./api.js";
 import { actionButtons, tally } from "./change.js";
 import { h } from "./dom.js";
 import { force, reason } from "./fields.js";
@@ -98,16 +98,38 @@ export function openMessage(name, id, view, changed, showGroup) {
 const isLastDelivery = ({ queue, deliveryCount }) => deliveryCount >= (queue?.settings.maxDeliveries || Infinity);
 
 /**
+ * Whether the TTL ends before the lease, so that the message is deleted unless its consumer acknowledges it.
+ * @param {Message} message
+ */
+const expiresWhileLeased = ({ expiresInMs, remainingMs }) => (expiresInMs ?? Infinity) <= (remainingMs ?? 0);
+
+/**
+ * The condition on a promise that the message will return. The random retry backoff decides which comes first.
+ * @param {Message} message
+ */
+const unlessExpired = ({ expiresInMs }) => (expiresInMs == null ? "" : `, unless its TTL deletes it first, in ${duration(expiresInMs)}`);
+
+/**
+ * What follows the failure of the current delivery.
+ * @param {Message} message
+ */
+function afterFailure(message) {
+  if (expiresWhileLeased(message)) return "is deleted, because its TTL will have ended";
+  return `${isLastDelivery(message) ? "becomes a dead letter" : "returns after the queue’s retry backoff"}${unlessExpired(message)}`;
+}
+
+/**
  * The message's state, and when it will return.
  * @param {Message} message
  */
 function fateOf(message) {
   const { state, revoked, remainingMs, availableAt, queue } = message;
-  if (availableAt) return `returns at ${moment(availableAt)}`;
+  if (availableAt) return `returns at ${moment(availableAt)}${unlessExpired(message)}`;
   if (!revoked) return states[state].toLowerCase();
   const left = duration(remainingMs ?? 0);
-  if (isLastDelivery(message)) return `becomes a dead letter in ${left}`;
-  return `returns in ${left}${queue?.settings.backoffMs ? ", plus the retry backoff" : ""}`;
+  if (expiresWhileLeased(message)) return `is deleted in ${left}, because its TTL will have ended`;
+  if (isLastDelivery(message)) return `becomes a dead letter in ${left}${unlessExpired(message)}`;
+  return `returns in ${left}${queue?.settings.backoffMs ? ", plus the retry backoff" : ""}${unlessExpired(message)}`;
 }
 
 /** @param {Message} message */
@@ -117,6 +139,7 @@ const factsOf = (message) =>
     Consumer: message.owner,
     "Held for": message.heldMs == null ? null : duration(message.heldMs),
     "Lease ends in": message.remainingMs == null ? null : duration(message.remainingMs),
+    "TTL ends in": message.expiresInMs == null ? null : duration(message.expiresInMs),
     Priority: message.priority,
     Group: message.blocksGroup ? [message.groupId, " ", chip("blocked by this message", "bad")] : message.groupId,
     "Counted deliveries": message.deliveryCount,
@@ -182,8 +205,7 @@ function actions(queue, message) {
       text: [
         `${owner} loses its lease, and notices at its next call. So that its handler can stop first, the message stays leased `,
         message.revoked ? `for another ${duration(message.remainingMs ?? 0)}. ` : "for one more full lease. ",
-        "The delivery then counts as failed, and the message ",
-        isLastDelivery(message) ? "becomes a dead letter." : "returns after the queue’s retry backoff.",
+        `The delivery then counts as failed, and the message ${afterFailure(message)}.`,
       ],
       fields: [force("Fail it now. Only for a dead consumer: a live one’s work could overlap the next delivery."), reason],
       button: "Revoke delivery",
@@ -209,7 +231,7 @@ function actions(queue, message) {
       run: async (query, send) => {
         const { body } = await send("POST", `${pathOf("queues", queue)}/redrive`, {
           query,
-          body: { messageIds: [messageId], asOf: message.queue?.asOf },
+          body: { messageIds: [messageId], ...asOf(message.queue) },
         });
         return tally("Redrove", /** @type {Api["RedriveReply"]} */ (body).redriven, 1);
       },

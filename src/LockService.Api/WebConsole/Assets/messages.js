@@ -31,17 +31,22 @@ export function messages(name, subject) {
    * @type {string[]}
    */
   let cursors = [];
+  /** Whether the list shows what is left after the group was cancelled. */
+  let isCancelled = false;
   /** @type {Reading<Api["QueueMessagesReply"]> | undefined} */
   let reading;
   const both = { ...subject, changed: () => [subject.changed(), reading?.refresh()] };
 
   return (queue) => {
+    // The service lists all states together only for a group.
+    /** @type {Record<string, string>} */
+    const choices = groupId ? { all: "All", ...states } : states;
     // The panel opens on the first state that has messages.
-    if (!Object.hasOwn(states, state)) state = Object.entries(sizesOf(queue)).find(([, size]) => size > 0)?.[0] ?? "ready";
+    if (!Object.hasOwn(choices, state)) state = Object.entries(sizesOf(queue)).find(([, size]) => size > 0)?.[0] ?? "ready";
     const query = { state, groupId, after: cursors.at(-1) };
     reading ??= new Reading(page, (signal) => readMessages(name, query, signal), groupId ? searchPause : 3000);
-    const kind = `${states[state].toLowerCase()} messages`;
-    const canPurge = state !== "leased" && (cursors.length > 0 || Boolean(reading.value?.items.length));
+    const kind = state === "all" ? "messages" : `${states[state].toLowerCase()} messages`;
+    const canPurge = state !== "leased" && state !== "all" && (cursors.length > 0 || Boolean(reading.value?.items.length));
     const none = `No ${cursors.length > 0 ? "further " : ""}${kind}${groupId && ` in the group “${groupId}”`}.`;
     return [
       queue.blockedGroups && blockedGroups(queue.blockedGroups),
@@ -57,19 +62,26 @@ export function messages(name, subject) {
         h(
           "div",
           { class: "heading", key: "states" },
-          tabs(states, state, choose),
+          tabs(choices, state, choose),
           h(
             "div",
             { class: "actions" },
             canPurge && changeButton(`Purge ${kind}…`, both, (current, signal) => purge(current, query.state, query.groupId, signal), true),
-            groupId && changeButton("Cancel group…", both, (current, signal) => purge(current, "all", query.groupId, signal), true),
+            groupId &&
+              changeButton("Cancel group…", both, (current, signal) => purge(current, "all", query.groupId, signal, showRest), true),
           ),
         ),
-        reading.show(({ items }) => (items.length > 0 ? log("Messages", items.map(row)) : empty(none))),
+        reading.show(({ items }) => (items.length > 0 ? [isCancelled && leftovers(items), log("Messages", items.map(row))] : empty(none))),
         pager(reading.value?.next),
       ),
     ];
   };
+
+  /** A purge keeps a leased message and later arrivals, so the list goes on to show them. */
+  function showRest() {
+    showGroup(groupId, "all");
+    isCancelled = true;
+  }
 
   /** @param {Api["BlockedGroupReply"][]} groups */
   function blockedGroups(groups) {
@@ -100,6 +112,7 @@ export function messages(name, subject) {
    */
   function row({
     messageId,
+    state: own,
     body,
     deliveries,
     enqueuedAt,
@@ -111,6 +124,7 @@ export function messages(name, subject) {
     owner,
     heldMs,
     revoked,
+    availableAt,
   }) {
     const why = deliveries.findLast((delivery) => delivery.reason)?.reason;
     const text = line(body).trim().slice(0, 300);
@@ -121,11 +135,13 @@ export function messages(name, subject) {
         "div",
         null,
         h("time", null, moment(enqueuedAt)),
+        state === "all" && chip(states[own].toLowerCase()),
         why && h("q", { title: why }, why.replace(/^(.{60}).{4,}(.{60})$/su, "$1 … $2")),
         blocksGroup && chip("blocks its group", "bad"),
         blockedBy && chip("waits behind a dead letter", "waits"),
         revoked && chip("revoked", "bad"),
         heldMs != null && h("span", { class: "who" }, "held by ", truncated(owner ?? ""), ` for ${duration(heldMs)}`),
+        availableAt && h("span", { class: "due" }, `due at ${moment(availableAt)}`),
         h("span", { class: "dim" }, `priority ${priority}, ${counted(deliveryCount, "delivery", "deliveries")}`),
       ),
       h(
@@ -185,11 +201,20 @@ export function messages(name, subject) {
    */
   function choose(chosen, path = []) {
     reading?.stop();
-    [state, cursors, reading] = [chosen, path, undefined];
+    [state, cursors, reading, isCancelled] = [chosen, path, undefined, false];
     page.setQuery({ state, group: groupId });
     page.changed();
   }
 }
+
+/** @param {Api["QueueMessageReply"][]} items */
+const leftovers = (items) =>
+  h(
+    "p",
+    { class: "problem", role: "alert", key: "leftovers" },
+    "These messages of the group are left, because they were leased, or arrived or changed later. They will run unless you delete them",
+    items.some((message) => message.state === "dead") ? ", except for dead letters and the messages that those block." : ".",
+  );
 
 /**
  * The next page that has messages, or the empty end of the list.

@@ -3,9 +3,9 @@
 import { ifMatch, pathOf } from "./api.js";
 import { h } from "./dom.js";
 import { force, reason } from "./fields.js";
-import { count, duration, moment, since } from "./format.js";
+import { count, duration, exactly, moment, since } from "./format.js";
 import { chip, facts, meter, panel } from "./parts.js";
-import { leftOf } from "./times.js";
+import { leftOf, timeLeft } from "./times.js";
 
 /** @import { Api, Counter, Kind, Send, Tagged, Timed } from "../types.js" */
 
@@ -15,7 +15,7 @@ const toInteger = (text) => (Number.isSafeInteger(Number(text)) ? Number(text) :
 /** @param {Timed<Counter>} counter */
 const expiryOf = (counter) => {
   const left = leftOf({ remainingMs: counter.expiresInMs }, counter);
-  return left === null ? null : duration(left);
+  return left === null ? null : timeLeft(left);
 };
 
 /** A busy counter or rate limit changes faster than a user can confirm. */
@@ -117,7 +117,7 @@ function setCounter(shown, { value, ttl, reason }, send, headers) {
 }
 
 /** @param {Api["RateLimitReply"]} rateLimit */
-const rateOf = (rateLimit) => `${count(rateLimit.limit)} per ${duration(rateLimit.windowMs)}`;
+const rateOf = (rateLimit) => `${count(rateLimit.limit)} per ${exactly(rateLimit.windowMs)}`;
 
 /** @type {Kind<Api["RateLimitReply"]>} */
 export const rateLimits = {

@@ -36,6 +36,15 @@ export function ownersView(page) {
     reading.show(results, true),
   ];
 
+  /** @param {EventAt<HTMLFormElement>} event */
+  function submit(event) {
+    event.preventDefault();
+    const address = addressOf("owners", { text: event.currentTarget.querySelector("input")?.value.trim() ?? "" });
+    // The same address would not open the view again.
+    if (address === location.hash) reading.refresh();
+    else location.hash = address;
+  }
+
   /** @param {ClientScan} scan */
   function sizeOf({ entries }) {
     return text ? entries.length : new Set(entries.map((entry) => entry.owner)).size;
@@ -68,12 +77,6 @@ export function ownersView(page) {
     if (owner) return `“${owner}” has no lock, permit, leadership, membership or message, and waits for no lock, permit or leadership.`;
     return text ? `No owner matches “${text}”.` : "No client holds or waits for one of these resources.";
   }
-}
-
-/** @param {EventAt<HTMLFormElement>} event */
-function submit(event) {
-  event.preventDefault();
-  location.hash = addressOf("owners", { text: event.currentTarget.querySelector("input")?.value.trim() ?? "" });
 }
 
 /**

@@ -1,6 +1,6 @@
 // The dialog that purges the messages of a queue, or of one group.
 
-import { pages, pathOf } from "./api.js";
+import { asOf, pages, pathOf } from "./api.js";
 import { tally } from "./change.js";
 import { reason } from "./fields.js";
 import { counted } from "./format.js";
@@ -23,9 +23,10 @@ export const sizesOf = ({ deadLettered, ready, delayed, leased }) => ({ dead: de
  * @param {string} state A state, or `all`, which cancels a group.
  * @param {string} groupId Empty for all groups.
  * @param {AbortSignal} signal
+ * @param {() => void} [onPurged]
  * @returns {Promise<Change<unknown> | false>}
  */
-export async function purge(queue, state, groupId, signal) {
+export async function purge(queue, state, groupId, signal, onPurged) {
   const path = pathOf("queues", queue.name);
   const purged = state === "all" ? ["dead", "ready", "delayed"] : [state];
   const sizes = await Promise.all(purged.map(sizeOf));
@@ -38,7 +39,7 @@ export async function purge(queue, state, groupId, signal) {
     title: `Purge ${isCounted ? "" : "at least "}${counted(size, noun)} of ${groupId && `the group “${groupId}” in `}“${queue.name}”?`,
     text: [
       state === "all" &&
-        `That is ${purged.map((part, i) => `${sizes[i]} ${states[part].toLowerCase()}`).join(", ")}. A leased message stays. `,
+        `That is ${purged.map((part, i) => `${sizes[i]} ${states[part].toLowerCase()}`).join(", ")}. A leased message stays, and is retried if it fails. `,
       "This cannot be undone. Messages that arrive or change after this dialog opened are kept.",
       unblocks && " A group that one of these dead letters blocks continues with its next message.",
     ],
@@ -46,9 +47,13 @@ export async function purge(queue, state, groupId, signal) {
     button: "Purge messages",
     danger: true,
     run: async (query, send) => {
-      const { body } = await send("POST", `${path}/purge`, { query, body: { state, groupId: groupId || undefined, asOf: queue.asOf } });
-      const { purged } = /** @type {Api["PurgeReply"]} */ (body);
-      return tally("Purged", purged, isCounted ? size : purged);
+      const { body } = groupId
+        ? await send("POST", `${path}/purge-group`, { query, body: { groupId, state, ...asOf(queue) } })
+        : await send("POST", `${path}/purge`, { query, body: { state, ...asOf(queue) } });
+      const { purged, leased = 0 } = /** @type {Api["PurgeReply"] & Partial<Api["PurgeGroupReply"]>} */ (body);
+      onPurged?.();
+      const report = tally("Purged", purged, isCounted ? size : purged);
+      return state === "all" && leased > 0 ? `${report} The group still has ${counted(leased, "leased message")}.` : report;
     },
   };
 

@@ -1,10 +1,10 @@
 // Queues: message counts, settings and actions.
 
-import { ifMatch, pathOf } from "./api.js";
+import { asOf, ifMatch, pathOf } from "./api.js";
 import { tally } from "./change.js";
 import { h } from "./dom.js";
 import { reason } from "./fields.js";
-import { about, count, counted, duration, roughly } from "./format.js";
+import { about, count, counted, duration, exactly, roughly } from "./format.js";
 import { messages } from "./messages.js";
 import { chip, facts, meter, panel } from "./parts.js";
 
@@ -79,13 +79,13 @@ export const queues = {
         "Oldest message age": queue.oldestAgeMs == null ? null : duration(queue.oldestAgeMs + performance.now() - queue.readAt),
         "Max length": count(queue.settings.maxLength),
         "Max deliveries": queue.settings.maxDeliveries || "unlimited",
-        "Max hold time": queue.settings.maxHoldMs ? duration(queue.settings.maxHoldMs) : "unlimited",
+        "Max hold time": queue.settings.maxHoldMs ? exactly(queue.settings.maxHoldMs) : "unlimited",
         "Retry backoff": queue.settings.backoffMs
-          ? `${duration(queue.settings.backoffMs)}, doubling up to ${duration(queue.settings.maxBackoffMs)}`
+          ? `${exactly(queue.settings.backoffMs)}, doubling up to ${exactly(queue.settings.maxBackoffMs)}`
           : null,
         "After a dead letter": queue.settings.onDeadLetter === "stop" ? "block its group" : "continue its group",
         "Deduplication window":
-          queue.settings.deduplicate === "window" ? duration(queue.settings.deduplicationWindowMs) : "until acknowledged",
+          queue.settings.deduplicate === "window" ? exactly(queue.settings.deduplicationWindowMs) : "until acknowledged",
       }),
     ),
 
@@ -112,7 +112,7 @@ export const queues = {
       fields: [reason],
       button: "Redrive",
       run: async (query, send) => {
-        const { body } = await send("POST", `${pathOf("queues", name)}/redrive`, { query, body: { asOf: queue.asOf } });
+        const { body } = await send("POST", `${pathOf("queues", name)}/redrive`, { query, body: asOf(queue) });
         return tally("Redrove", /** @type {Api["RedriveReply"]} */ (body).redriven, queue.deadLettered);
       },
     },

@@ -14,7 +14,7 @@ import { follow } from "./stream.js";
 const maxEvents = 100;
 
 /** Polling intervals. Resources with an event stream are polled too, because no event reports that a waiter has left. */
-const pauses = { followed: 10_000, others: 2000 };
+const pauses = { followed: 10_000, others: 2000, shortest: 500 };
 
 /**
  * @template {Named} Item
@@ -31,7 +31,7 @@ export function resource(kind, name, page) {
   let hasResynced = false;
   let isDue = false;
   const waits = kind.watch?.(page);
-  const reading = new Reading(page, read, kind.events ? pauses.followed : pauses.others);
+  const reading = new Reading(page, read, pauseAfter);
   /** @type {Subject<Loaded<State>>} */
   const subject = {
     noun: kind.singular,
@@ -68,6 +68,16 @@ export function resource(kind, name, page) {
     /** @type {{ body: unknown, headers: Headers } | null} */
     const response = await (kind.load ? orNull(kind.load(name, signal)) : orNull(readResponse(path, { signal })));
     return response && { .../** @type {State} */ (response.body), etag: etagOf(response.headers), readAt: performance.now() };
+  }
+
+  /**
+   * Not every kind has an event for a renewal, so the state is read again before the countdown of any lease runs out.
+   * @param {Loaded<State> | null} state
+   */
+  function pauseAfter(state) {
+    const leases = (state && kind.leases?.(state)) ?? [];
+    const halves = leases.map(({ remainingMs }) => (remainingMs ?? Infinity) / 2);
+    return Math.max(pauses.shortest, Math.min(kind.events ? pauses.followed : pauses.others, ...halves));
   }
 
   /**

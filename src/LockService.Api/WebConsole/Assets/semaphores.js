@@ -1,16 +1,17 @@
 // Semaphores: permits, holders and waiters.
 
 import { pathOf } from "./api.js";
-import { force, reason } from "./fields.js";
-import { count, counted, moment } from "./format.js";
+import { h } from "./dom.js";
+import { force, holderChoice, reason } from "./fields.js";
+import { count, counted } from "./format.js";
 import { line, waiting } from "./locks.js";
 import { facts, meter, panel } from "./parts.js";
-import { holderCountOf, holdersAndWaiters, idsOf } from "./timeline.js";
+import { holderCountOf, holdersAndWaiters, idsOf, leasesOf } from "./timeline.js";
 
 /** @import { Api, Kind, Tagged } from "../types.js" */
 
 /** @param {Api["SemaphoreReply"]} semaphore */
-const usedOf = (semaphore) => semaphore.limit - semaphore.available;
+const usedOf = (semaphore) => semaphore.inUse ?? semaphore.limit - semaphore.available;
 
 /**
  * A semaphore that an acquire created has no ETag until its limit is set.
@@ -57,6 +58,8 @@ export const semaphores = {
 
   events: (name) => ({ path: `${pathOf("semaphores", name)}/events` }),
 
+  leases: leasesOf,
+
   show: (semaphore) =>
     panel(
       "State",
@@ -66,6 +69,7 @@ export const semaphores = {
         "In use": count(usedOf(semaphore)),
         Free: count(semaphore.available),
         Holders: count(holderCountOf(semaphore)),
+        Lifetime: semaphore.etag === null ? "temporary, while it is in use" : "permanent, until it is deleted",
       }),
       holdersAndWaiters(semaphore),
     ),
@@ -74,7 +78,11 @@ export const semaphores = {
     {
       label: "Resize…",
       title: `Resize “${name}”`,
-      text: "Current holders keep their permits. If more permits are in use than the new limit allows, no new permits are granted until enough have been released. A waiter that needs more than the new limit fails.",
+      text: [
+        h("strong", null, "The semaphore will be permanent: "),
+        "until you resize or delete it, every acquire that sends a different limit of its own fails with 409. ",
+        "Current holders keep their permits. If more permits are in use than the new limit allows, no new permits are granted until enough have been released. A waiter that needs more than the new limit fails.",
+      ],
       fields: [{ name: "limit", label: "Permits", type: "number", min: 1, value: semaphore.limit, required: true }, reason],
       button: "Resize",
       run: ({ limit, reason }, send, expected) =>
@@ -86,18 +94,7 @@ export const semaphores = {
       label: "Revoke permits…",
       title: `Revoke a holder’s permits of “${name}”?`,
       text: "The permits become free immediately, but the holder may keep working until it notices.",
-      fields: [
-        {
-          name: "holderId",
-          label: isListed(semaphore) ? "Holder" : `Holder (the first ${semaphore.holders.length} of ${count(holderCountOf(semaphore))})`,
-          options: semaphore.holders.map((holder) => [
-            holder.holderId ?? "",
-            holder.owner,
-            `${counted(holder.permits, "permit")} since ${moment(holder.acquiredAt)}, id ${holder.holderId}`,
-          ]),
-        },
-        reason,
-      ],
+      fields: [holderChoice(semaphore), reason],
       button: "Revoke permits",
       danger: true,
       run: (query, send) => send("POST", `${pathOf("semaphores", name)}/revoke`, { query }),
@@ -118,7 +115,7 @@ export const semaphores = {
       button: "Delete semaphore",
       danger: true,
       run: ({ reason, force }, send, expected) => {
-        const named = idsOf([...expected.holders, ...(expected.delays ?? [])]).slice(0, 100);
+        const named = idsOf(leasesOf(expected)).slice(0, 100);
         const query = force ? { reason, force } : { reason, force: named.length > 0, holderId: named };
         return send("DELETE", pathOf("semaphores", name), { query, headers: ifSameLimit(expected) });
       },

@@ -3,7 +3,7 @@
 import { h } from "./dom.js";
 import { count, counted, duration, since } from "./format.js";
 import { empty, metadata, truncated } from "./parts.js";
-import { axis, held, leftOf, Scale, track, waited } from "./times.js";
+import { axis, held, leftOf, Scale, timeLeft, track, waited } from "./times.js";
 
 /** @import { Api, Lane, Timed } from "../types.js" */
 
@@ -58,6 +58,12 @@ export const holderCountOf = ({ holders, holderCount }) => holderCount ?? holder
 export const idsOf = (holders = []) => holders.flatMap((holder) => holder.holderId ?? []);
 
 /**
+ * The holders and delays of a lock or a semaphore.
+ * @param {Api["LockReply"] | Api["SemaphoreReply"]} state
+ */
+export const leasesOf = ({ holders, delays = [] }) => [...holders, ...delays];
+
+/**
  * The timeline of a lock or a semaphore.
  * @param {Timed<Api["LockReply"] | Api["SemaphoreReply"]>} state
  */
@@ -107,7 +113,7 @@ export function lanes(all, unlisted = {}) {
           "span",
           { class: "about" },
           lane.text,
-          lane.left != null && `, expires in ${duration(lane.left)}`,
+          lane.left != null && `, expires in ${timeLeft(lane.left)}`,
           lane.more && ` · ${lane.more}`,
           " ",
           metadata(lane.values),

@@ -55,6 +55,12 @@ export const leftOf = (lease, state) =>
   lease.remainingMs == null ? null : Math.max(0, lease.remainingMs - (performance.now() - state.readAt));
 
 /**
+ * The text of a result of `leftOf`. A countdown that has run out proves nothing, because the TTL may have been renewed since the read.
+ * @param {number} left
+ */
+export const timeLeft = (left) => (left > 0 ? duration(left) : "an unknown time");
+
+/**
  * The axis labels. Labels that would overlap are omitted, and the minor ones are hidden on a narrow axis.
  * @param {Scale} scale
  */

@@ -3,12 +3,12 @@
 import { read } from "./api.js";
 import { byId, h } from "./dom.js";
 import { count, counted, duration, roughly } from "./format.js";
-import { layouts } from "./graph.js";
+import { layouts, waitersOf } from "./graph.js";
 import { empty, heading, link, note, panel, truncated } from "./parts.js";
 import { Reading, searchPause } from "./reading.js";
 import { Scale, track, waited } from "./times.js";
 
-/** @import { Api, Component, Geometry, GraphLine, GraphNode, Waits } from "../types.js" */
+/** @import { Api, Component, Geometry, GraphLine, GraphNode, Waiter, Waits } from "../types.js" */
 /** @import { Page } from "./page.js" */
 
 const maxGraphs = 30;
@@ -34,15 +34,16 @@ export const watchWaits = (page) => new Reading(page, readWaits, searchPause);
 /** @param {Page} page */
 export function waitsView(page) {
   const load = (/** @type {AbortSignal} */ signal) =>
-    readWaits(signal).then((seen) => ({ ...seen, graphs: layouts(seen.items, seen.deadlocks) }));
+    readWaits(signal).then((seen) => ({ ...seen, waiters: waitersOf(seen.items), graphs: layouts(seen.items, seen.deadlocks) }));
   const reading = new Reading(page, load, searchPause);
   addEventListener("resize", () => page.changed(), { signal: page.signal });
   return () => {
-    const waiters = new Set(reading.value?.items.map((wait) => wait.waiter));
+    const number = reading.value?.waiters.length ?? 0;
+    const total = `${reading.value?.truncated ? "at least " : ""}${counted(number, "waiter")}`;
     return [
-      heading("Wait-for graph", waiters.size > 0 && h("span", { class: "count" }, counted(waiters.size, "waiter"))),
+      heading("Wait-for graph", number > 0 && h("span", { class: "count" }, total)),
       note(
-        "Each arrow points from a waiter to the holder that blocks it. The root blockers are on the left. ",
+        "Each box is an owner. An arrow points to the holder that blocks it, or, if dashed, to the waiter that it is queued behind. The root blockers are on the left. ",
         "This page covers only locks, so it misses a deadlock through a semaphore. ",
         "Nor does it report one between owners that wait for a lock that they hold, such as two shared holders that both want it exclusively.",
       ),
@@ -52,28 +53,28 @@ export function waitsView(page) {
         seen.graphs.slice(0, maxGraphs).map(picture),
         seen.graphs.length > maxGraphs &&
           note(`Only ${maxGraphs} of ${count(seen.graphs.length)} graphs are drawn: deadlocks first, then the largest.`),
-        waiters.size > 0 ? panel("Longest waits", longest(seen)) : empty("No client is waiting for a lock."),
+        number > 0 ? panel("Longest waits", longest(seen)) : empty("No client is waiting for a lock."),
       ]),
     ];
   };
 }
 
 /**
- * The longest waits, each with the holder that blocks it.
- * @param {Waits} seen
+ * The longest waits, each with the client that blocks it.
+ * @param {Waits & { waiters: Waiter[] }} seen
  */
 function longest(seen) {
   const ageOf = (/** @type {Api["WaitReply"]} */ wait) => wait.waitingMs + performance.now() - seen.readAt;
-  const all = seen.items.filter((wait) => wait.holds).sort((a, b) => b.waitingMs - a.waitingMs);
+  const all = seen.waiters.toSorted(([a], [b]) => b.waitingMs - a.waitingMs);
   const firsts = all.slice(0, maxLongest);
-  const scale = new Scale(Math.max(0, ...firsts.map(ageOf)));
+  const scale = new Scale(Math.max(0, ...firsts.map(([wait]) => ageOf(wait))));
   return h(
     "ol",
     { class: "lanes", vars: scale.vars },
-    firsts.map((wait) =>
+    firsts.map(([wait, ...others]) =>
       h(
         "li",
-        { key: `${wait.waiter} ${wait.lock} ${wait.blocker}`, class: "waiter" },
+        { key: `${wait.position} ${wait.lock}`, class: "waiter" },
         h("span", { class: "who" }, link("locks", wait.lock)),
         track(waited(scale, ageOf(wait))),
         h(
@@ -82,12 +83,19 @@ function longest(seen) {
           truncated(wait.waiter),
           ` has waited ${duration(ageOf(wait))}; `,
           truncated(wait.blocker),
-          wait.lockDelay ? " has left the lock in its lock delay" : " holds the lock",
+          roleOf(wait),
+          others.length > 0 && `, and ${counted(others.length, "other blocks", "others block")} it too`,
         ),
       ),
     ),
     all.length > maxLongest && h("li", { class: "about" }, `and ${count(all.length - maxLongest)} more`),
   );
+}
+
+/** @param {Api["WaitReply"]} wait */
+function roleOf({ holds, lockDelay }) {
+  if (lockDelay) return " has left the lock in its lock delay";
+  return holds ? " holds the lock" : " is ahead in the queue";
 }
 
 /**
@@ -158,7 +166,7 @@ function picture(component) {
           h("path", { d: "M0 0L6 3L0 6z" }),
         ),
         component.lines.map((line) =>
-          h("path", { d: layout.route(line), class: `line ${line.isDeadlocked ? "deadlocked" : line.holds ? "" : "queued"}` }),
+          h("path", { d: layout.route(line), class: `line ${line.isDeadlocked ? "deadlocked" : ""} ${line.holds ? "" : "queued"}` }),
         ),
       ),
       component.nodes.map((node) => box(node, layout)),
@@ -232,7 +240,7 @@ function box(node, { left, middle }) {
   const wait = node.waits.find((edge) => edge.holds) ?? node.waits[0];
   const lock = wait?.lock ?? node.blocks[0].lock;
   const role = node.blocks[0]?.lockDelay ? "lock delay on" : "holds";
-  const text = node.others ? `${count(node.others)} more` : node.owner;
+  const text = node.others ? `${count(node.others)} more owners` : node.owner;
   return h(
     "a",
     {

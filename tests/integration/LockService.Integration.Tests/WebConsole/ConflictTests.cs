@@ -345,6 +345,23 @@ public sealed class ConflictTests(ConsoleFixture fixture)
         Assert.Equal("red", (string)(await GetAsync("config"))!);
     }
 
+    [Fact]
+    public async Task Restore_cannot_be_completed_after_the_key_was_deleted_and_written_again()
+    {
+        await Ada.PutAsync($"config/{_name}", "red");
+        await Ada.PutAsync($"config/{_name}", "green");
+        await using ConsoleWindow window = await OpenDialogAsync("config", "Restore…");
+        await Ada.DeleteAsync($"config/{_name}");
+        await Ada.PutAsync($"config/{_name}", "never shown");
+        await Ada.PutAsync($"config/{_name}", "blue");
+
+        await window.ConfirmAsync("Restore version 1", s_reason);
+
+        await window.SeeConflictAsync("blue");
+        await Assertions.Expect(window.Dialog.GetByRole(AriaRole.Button, new() { Disabled = false })).ToHaveTextAsync(["Cancel"]);
+        await Assertions.Expect(window.Dialog).ToContainTextAsync("no longer in its history");
+    }
+
     private async Task<ConsoleWindow> OpenDialogAsync(string kind, string button)
     {
         ConsoleWindow window = await fixture.OpenAsync($"{kind}/{_name}", Ada);

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
-using LockService.Testing;
 using Microsoft.Playwright;
 using Xunit;
 
@@ -27,6 +26,9 @@ internal sealed class ConsoleWindow(IBrowserContext context) : IAsyncDisposable
 
     /// <summary>The report of the last change.</summary>
     internal ILocator Outcome => Page.Locator("#outcome");
+
+    /// <summary>The value that the view shows under a label.</summary>
+    internal ILocator Fact(string name) => Main.Locator($"dt:text-is('{name}') + dd");
 
     internal async Task OpenAsync(string view, string? key)
     {
@@ -77,17 +79,7 @@ internal sealed class ConsoleWindow(IBrowserContext context) : IAsyncDisposable
         await Assertions.Expect(Main).Not.ToContainTextAsync("Loading…");
     }
 
-    /// <summary>Scrolls with the End key. On a busy machine, a press right after the rows appear can be lost, so it is repeated.</summary>
-    internal Task ScrollToEndAsync() =>
-        Eventually.TrueAsync(
-            "the End key scrolls the page",
-            async () =>
-            {
-                await Page.Keyboard.PressAsync("End");
-                return await Page.EvaluateAsync<bool>("scrollY > 0");
-            },
-            TimeSpan.FromMilliseconds(Deadline)
-        );
+    internal Task ScrollToEndAsync() => Page.EvaluateAsync("scrollTo(0, document.documentElement.scrollHeight)");
 
     /// <summary>Waits until the view has this text somewhere.</summary>
     internal Task SeeAsync(string text) => See(Main.GetByText(text).First);

@@ -108,6 +108,69 @@ public sealed class DialogTests : IAsyncDisposable
         await Assertions.Expect(window.Dialog).ToHaveCountAsync(0);
     }
 
+    [Theory]
+    [InlineData("queues", "Settings…")]
+    [InlineData("semaphores", "Resize…")]
+    [InlineData("counters", "Set…")]
+    public async Task Mouse_wheel_changes_no_focused_field(string kind, string button)
+    {
+        await _scene.CreateAllAsync();
+        await Ada.PutAsync($"counters/{_name}", new { value = 7, ttlMs = 3_600_000 });
+        await using ConsoleWindow window = await _fixture.OpenAsync($"{kind}/{_name}", Ada);
+        await window.PressAsync(button);
+        await window.SeeFormAsync();
+        // Chromium sends wheel events to a page only where it listens for them, or where the compositor cannot scroll by itself.
+        await window.Page.EvaluateAsync("addEventListener('wheel', () => { window.turns++; }, { passive: false })");
+
+        foreach (ILocator input in await window.Dialog.Locator("input:not([type=radio], [type=checkbox])").AllAsync())
+        {
+            string before = await input.InputValueAsync();
+            await input.ClickAsync(
+                new()
+                {
+                    Position = new() { X = 10, Y = 10 },
+                }
+            );
+            await window.Page.EvaluateAsync("window.turns = 0");
+
+            await window.Page.Mouse.WheelAsync(0, 100);
+
+            await Eventually.TrueAsync("the wheel has turned", () => window.Page.EvaluateAsync<bool>("window.turns > 0"));
+            Assert.Equal(before, await input.InputValueAsync());
+        }
+    }
+
+    [Fact]
+    public async Task Resize_says_that_it_makes_the_semaphore_permanent_and_the_page_shows_that()
+    {
+        await _scene.PostAsync("semaphores", "acquire", new { limit = 5 });
+        await using ConsoleWindow window = await _fixture.OpenAsync($"semaphores/{_name}", Ada);
+        await Assertions.Expect(window.Fact("Lifetime")).ToContainTextAsync("temporary");
+
+        await window.PressAsync("Resize…");
+
+        await Assertions.Expect(window.Dialog).ToContainTextAsync("will be permanent");
+        await window.ConfirmAsync("Resize", ("Permits", "6"), s_reason);
+        await Assertions.Expect(window.Fact("Lifetime")).ToContainTextAsync("permanent");
+    }
+
+    [Fact]
+    public async Task Revoking_one_holder_of_a_shared_lock_spares_the_others()
+    {
+        foreach (string owner in (string[])["healthy-1", "stuck", "healthy-2"])
+        {
+            await _scene.PostAsync("locks", "acquire", new { owner, mode = "shared" });
+        }
+
+        await using ConsoleWindow window = await _fixture.OpenAsync($"locks/{_name}", Ada);
+        await window.PressAsync("Revoke one holder…");
+
+        await window.Dialog.GetByLabel("stuck").CheckAsync();
+        await window.ConfirmAsync("Revoke holder", s_reason);
+
+        await Assertions.Expect(window.Main.Locator(".holder .truncated")).ToHaveTextAsync(["healthy-1", "healthy-2"]);
+    }
+
     [Fact]
     public async Task Force_release_does_not_claim_to_revoke_a_Curator_client_that_shares_the_lock()
     {

@@ -67,6 +67,34 @@ public sealed class MessageTests(ConsoleFixture fixture)
         await fixture.AuditedAsync("its handler hangs");
     }
 
+    [Theory]
+    [InlineData(300_000, "is deleted")]
+    [InlineData(3_600_000, "unless its TTL deletes it first")]
+    public async Task Revocation_promises_no_return_that_the_TTL_can_prevent(int ttlMs, string fate)
+    {
+        await fixture.Ada.PostAsync($"{_path}/enqueue", new { body = "a parcel", ttlMs });
+        await DequeueAsync("hung-worker");
+        await using ConsoleWindow window = await fixture.OpenAsync(_path, fixture.Ada);
+        await window.PressAsync("a parcel");
+
+        await window.PressInDialogAsync("Revoke delivery…");
+
+        await Assertions.Expect(window.Page.Locator("dialog.change")).ToContainTextAsync(fate);
+        await window.Dialog.GetByLabel("Reason").FillAsync("it hangs");
+        await window.Page.Keyboard.PressAsync("Enter");
+        await Assertions.Expect(window.Outcome).ToContainTextAsync(fate);
+    }
+
+    [Fact]
+    public async Task Row_of_a_delayed_message_says_when_it_is_due()
+    {
+        await fixture.Ada.PostAsync($"{_path}/enqueue", new { body = "a parcel", delayMs = 3_600_000 });
+
+        await using ConsoleWindow window = await fixture.OpenAsync(_path, fixture.Ada);
+
+        await Assertions.Expect(window.Main.Locator(".message")).ToContainTextAsync(new Regex(@"due at .*\d\d:\d\d:\d\d"));
+    }
+
     [Fact]
     public async Task Delayed_message_is_delivered_now_and_then_deleted()
     {
@@ -129,6 +157,46 @@ public sealed class MessageTests(ConsoleFixture fixture)
         await Assertions.Expect(window.Outcome).ToContainTextAsync("Purged 2 messages.");
         JsonNode queue = (await fixture.Ada.GetAsync(_path))!;
         Assert.Equal((49, 0), ((int)queue["ready"]!, (int)queue["deadLettered"]!));
+    }
+
+    [Fact]
+    public async Task Cancelling_a_group_lists_its_leased_message_and_a_later_arrival_and_says_that_they_will_run()
+    {
+        await using var scene = new Scene(fixture.Ada, _path["queues/".Length..]);
+        await scene.EnqueueAsync("running", "order-7");
+        await scene.EnqueueAsync("queued", "order-7");
+        await scene.EnqueueAsync("unrelated", "order-8");
+        await DequeueAsync("worker");
+        await using ConsoleWindow window = await fixture.OpenAsync($"{_path}?group=order-7", fixture.Ada);
+        await window.PressAsync("Cancel group…");
+        await window.SeeFormAsync();
+        await scene.EnqueueAsync("later", "order-7");
+
+        await window.ConfirmAsync("Purge messages", ("Reason", "the order was cancelled"));
+
+        await Assertions.Expect(window.Outcome).ToContainTextAsync("Purged 1 message. The group still has 1 leased message.");
+        await Assertions.Expect(window.Main.Locator(".message code")).ToHaveTextAsync(["running", "later"]);
+        await window.SeeAsync("They will run");
+        Assert.Equal(2, (int)(await fixture.Ada.GetAsync(_path))!["ready"]!);
+    }
+
+    [Theory]
+    [InlineData("Purge dead-lettered messages…", "Purge messages")]
+    [InlineData("Redrive…", "Redrive")]
+    public async Task Purge_or_redrive_is_not_sent_without_its_condition(string button, string confirm)
+    {
+        await using var scene = new Scene(fixture.Ada, _path["queues/".Length..]);
+        await scene.DeadLetterAsync("a parcel");
+        JsonObject queue = (await fixture.Ada.GetAsync(_path))!.AsObject();
+        queue.Remove("asOf");
+        await using ConsoleWindow window = await fixture.OpenAsync(_path, fixture.Ada);
+        await window.Page.RouteAsync($"**/v1/{_path}?*", route => route.FulfillAsync(new() { Json = queue }));
+        await window.PressAsync(button);
+
+        await window.ConfirmAsync(confirm, ("Reason", "a cleanup"));
+
+        await Assertions.Expect(window.Dialog).ToContainTextAsync("could not be limited");
+        Assert.Equal(1, (int)(await fixture.Ada.GetAsync(_path))!["deadLettered"]!);
     }
 
     [Fact]

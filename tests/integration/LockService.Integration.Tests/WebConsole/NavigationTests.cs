@@ -24,6 +24,44 @@ public sealed class NavigationTests(ConsoleFixture fixture)
     }
 
     [Fact]
+    public async Task Signing_in_as_another_principal_at_the_prompt_discards_the_view_and_the_saved_lists()
+    {
+        await fixture.Ada.PostAsync($"locks/{_name}/acquire", new { owner = "secret-holder", ttlMs = 600_000 });
+        await using ConsoleWindow window = await fixture.OpenAsync($"locks?prefix={_name}", fixture.Ada);
+        await window.Main.Locator(".name").ClickAsync();
+        await ConsoleWindow.See(window.Main.Locator(".holder"));
+        await ConsoleWindow.See(window.Page.GetByText("Signed in as ada"));
+
+        await window.Page.EvaluateAsync("sessionStorage.setItem('lockservice-key', 'revoked')");
+        await window.ConfirmAsync("Sign in", ("API key", fixture.Dan.Key));
+
+        await ConsoleWindow.See(window.Page.GetByText("Signed in as dan"));
+        await Assertions.Expect(window.Main).Not.ToContainTextAsync("secret-holder");
+        await window.GoAsync($"locks?prefix={_name}");
+        await ConsoleWindow.See(window.Main.GetByLabel("Name prefix"));
+        await window.SeeAsync("You lack the permission");
+        await Assertions.Expect(window.Main).Not.ToContainTextAsync("secret-holder");
+    }
+
+    [Fact]
+    public async Task Signing_in_again_as_the_same_principal_keeps_the_text_in_a_dialog()
+    {
+        await fixture.Ada.PutAsync($"counters/{_name}", new { value = 1 });
+        await using ConsoleWindow window = await fixture.OpenAsync($"counters/{_name}", fixture.Ada);
+        await window.PressAsync("Set…");
+        await window.Dialog.GetByLabel("Value").FillAsync("777");
+
+        await window.Page.EvaluateAsync("sessionStorage.setItem('lockservice-key', 'expired')");
+        await window.Page.RunAndWaitForResponseAsync(
+            () => window.ConfirmAsync("Sign in", ("API key", fixture.Ada.Key)),
+            response => response.Ok && response.Url.Contains("console/principal", StringComparison.Ordinal)
+        );
+        await window.ConfirmAsync("Set", ("Reason", "a correction"));
+
+        await window.SeeAsync("777");
+    }
+
+    [Fact]
     public async Task Every_list_leads_into_a_folder_and_up_again_and_its_search_box_follows()
     {
         await using var scene = new Scene(fixture.Ada, $"{_name}%2Fnorth%2Fshop");

@@ -31,8 +31,8 @@ public sealed partial class OverviewTests(ConsoleFixture fixture)
 
         await window.GoAsync("");
 
-        await Assertions.Expect(Fact(window, "Peak")).ToHaveTextAsync(NotZero());
-        await Assertions.Expect(Fact(window, "5xx errors")).ToHaveTextAsync("0 req/s");
+        await Assertions.Expect(window.Fact("Peak")).ToHaveTextAsync(NotZero());
+        await Assertions.Expect(window.Fact("5xx errors")).ToHaveTextAsync("0 req/s");
     }
 
     [Fact]
@@ -48,9 +48,9 @@ public sealed partial class OverviewTests(ConsoleFixture fixture)
         await using ConsoleWindow window = await fixture.OpenAsync("", who: null, new() { BaseURL = proxy.Address.ToString() });
 
         await window.SeeAsync("Write requests at 2 instances");
-        await Assertions.Expect(Fact(window, "Peak")).ToHaveTextAsync("0 req/s");
+        await Assertions.Expect(window.Fact("Peak")).ToHaveTextAsync("0 req/s");
         await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => pair.PostAsync(1, "counters/later/increment", new { })));
-        await Assertions.Expect(Fact(window, "Peak")).ToHaveTextAsync(NotZero());
+        await Assertions.Expect(window.Fact("Peak")).ToHaveTextAsync(NotZero());
     }
 
     [Fact]
@@ -192,6 +192,25 @@ public sealed partial class OverviewTests(ConsoleFixture fixture)
     }
 
     [Fact]
+    public async Task Share_of_one_principal_is_a_problem_although_the_store_is_less_than_half_full()
+    {
+        const string metrics = """
+            lockservice_store_size_bytes 490
+            lockservice_store_size_limit_bytes 1000
+            lockservice_store_principal_size_bytes 490
+            lockservice_store_principal_size_limit_bytes 500
+            lockservice_store_principal_names{kind="locks"} 45
+            lockservice_store_principal_names_limit 50
+            """;
+        await using ConsoleWindow window = await fixture.OpenAsync("", fixture.Ada);
+
+        await window.Page.RouteAsync("**/metrics", route => route.FulfillAsync(new() { Body = metrics }));
+
+        await SeeProblemAsync(window, "Stored data of one principal: 98 % of the limit.");
+        await SeeProblemAsync(window, "Number of locks of one principal: 90 % of the limit.");
+    }
+
+    [Fact]
     public async Task Free_lock_offers_no_force_release_and_a_queue_without_dead_letters_no_redrive()
     {
         await fixture.Ada.PostAsync("queues/zz-alive/enqueue", new { body = 1 });
@@ -209,8 +228,6 @@ public sealed partial class OverviewTests(ConsoleFixture fixture)
     private static partial Regex NotZero();
 
     private static ILocator Panel(ConsoleWindow window, string title) => window.Main.Locator(".panel", new() { HasText = title });
-
-    private static ILocator Fact(ConsoleWindow window, string name) => window.Main.Locator($"dt:text-is('{name}') + dd");
 
     private static Task SeeProblemAsync(ConsoleWindow window, string text) =>
         ConsoleWindow.See(window.Main.Locator(".verdict li", new() { HasText = text }));

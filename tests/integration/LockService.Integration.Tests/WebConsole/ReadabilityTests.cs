@@ -50,6 +50,26 @@ public sealed class ReadabilityTests(ConsoleFixture fixture)
     }
 
     [Theory]
+    [InlineData(1280)]
+    [InlineData(360)]
+    public async Task Row_of_a_leased_message_shows_its_consumer_beside_a_long_reason(int width)
+    {
+        await using var scene = new Scene(fixture.Ada, _name);
+        await scene.EnqueueAsync("a parcel");
+        await fixture.Ada.PostAsync(
+            $"queues/{_name}/nack",
+            new { leaseIds = new[] { await scene.DequeueAsync("first") }, reason = s_text }
+        );
+        await scene.DequeueAsync("mailer-7d9f8b6c5-x2k4q");
+        var screen = new ViewportSize { Width = width, Height = 1400 };
+
+        await using ConsoleWindow window = await fixture.OpenAsync($"queues/{_name}", fixture.Ada, new() { ViewportSize = screen });
+
+        await Assertions.Expect(window.Main.Locator(".message .who .tail")).ToBeInViewportAsync(new() { Ratio = 0.99f });
+        await Assertions.Expect(window.Main.Locator(".message q")).ToBeInViewportAsync();
+    }
+
+    [Theory]
     [InlineData("")]
     [InlineData(" \n ")]
     public async Task Message_with_a_blank_body_can_be_opened(string body)

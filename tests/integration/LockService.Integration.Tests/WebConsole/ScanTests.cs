@@ -57,6 +57,49 @@ public sealed class ScanTests(ConsoleFixture fixture) : IClassFixture<ConsoleFix
     }
 
     [Fact]
+    public async Task One_press_of_End_scrolls_to_the_last_row()
+    {
+        await Task.WhenAll(Enumerable.Range(100, 150).Select(number => Ada.PutAsync($"counters/end-{number}", new { value = 1 })));
+        await using ConsoleWindow window = await fixture.OpenAsync("counters?prefix=end-", Ada);
+        await window.SeeAsync("end-100");
+        // Chromium can drop the key until it has painted the rows, which a user sees before pressing it. A screenshot waits for that paint.
+        await window.Page.ScreenshotAsync();
+
+        await window.Page.Keyboard.PressAsync("End");
+
+        await Assertions.Expect(window.Main.GetByText("end-249")).ToBeInViewportAsync();
+    }
+
+    [Fact]
+    public async Task Second_search_for_the_same_owner_reads_again()
+    {
+        await using ConsoleWindow window = await fixture.OpenAsync("waits", Ada);
+        // After a denial the view does not poll, so only the button can cause another read.
+        await window.Page.RouteAsync("**/v1/groups?*", route => route.FulfillAsync(new() { Status = 403 }));
+        await window.GoAsync("owners?text=latecomer");
+        await window.SeeAsync("Nothing was found");
+        await Ada.PostAsync("locks/second-search/acquire", new { owner = "latecomer", ttlMs = Hour });
+
+        await window.PressAsync("Search");
+
+        await window.SeeAsync("second-search");
+    }
+
+    [Fact]
+    public async Task Rows_of_the_previous_search_that_do_not_match_the_new_one_are_hidden_while_it_is_read()
+    {
+        await Ada.PutAsync("counters/typed-apple", new { value = 1 });
+        await Ada.PutAsync("counters/typed-pear", new { value = 1 });
+        await using ConsoleWindow window = await fixture.OpenAsync("counters?prefix=typed-", Ada);
+        await window.SeeAsync("typed-apple");
+        await window.Page.RouteAsync("**/v1/counters?*", route => route.FulfillAsync(new() { Status = 429 }));
+
+        await window.Main.GetByLabel("Name prefix").FillAsync("typed-p");
+
+        await Assertions.Expect(window.Main.Locator(".row .name")).ToHaveTextAsync(["typed-pear"]);
+    }
+
+    [Fact]
     public async Task Resource_whose_data_is_unreadable_is_named_in_its_list()
     {
         await using ConsoleWindow window = await fixture.OpenAsync("waits", Ada);

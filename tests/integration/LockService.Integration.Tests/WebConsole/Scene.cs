@@ -68,6 +68,27 @@ internal sealed class Scene(Operator who, string name) : IAsyncDisposable
         );
     }
 
+    /// <summary>Starts an acquire of the lock, and returns once it waits. Its owner may be waiting already.</summary>
+    internal async Task WaitForLockAsync(string owner, string mode)
+    {
+        int before = await QueueLengthAsync();
+        _waiting.Add(
+            PostAsync(
+                "locks",
+                "acquire",
+                new
+                {
+                    owner,
+                    mode,
+                    waitMs = 600_000,
+                }
+            )
+        );
+        await Eventually.TrueAsync($"{owner} waits", async () => await QueueLengthAsync() > before);
+
+        async Task<int> QueueLengthAsync() => (int)(await who.GetAsync($"locks/{name}"))!["queueLength"]!;
+    }
+
     internal Task EnqueueAsync(object body, string? groupId = null) => who.PostAsync($"queues/{name}/enqueue", new { body, groupId });
 
     /// <returns>The lease id.</returns>
