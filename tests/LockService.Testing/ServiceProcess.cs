@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Globalization;
+using System.Threading.Channels;
 
 namespace LockService.Testing;
 
@@ -10,6 +12,7 @@ namespace LockService.Testing;
 public sealed class ServiceProcess : TestService
 {
     private readonly Process _process;
+    private readonly Channel<long> _allocatedBytes = Channel.CreateUnbounded<long>();
 
     private ServiceProcess(string executable, IEnumerable<string> environment, IEnumerable<string> settings, Uri? secure)
     {
@@ -117,6 +120,15 @@ public sealed class ServiceProcess : TestService
         }
     }
 
+    /// <summary>Returns the exact number of bytes that the service has allocated so far. Only <see cref="JitExecutable"/> reports it.</summary>
+    public async Task<long> AllocatedBytesAsync()
+    {
+        await _process.StandardInput.WriteAsync('?');
+        Task<long> reported = _allocatedBytes.Reader.ReadAsync().AsTask();
+        await Eventually.CompletesAsync("the service has reported its allocated bytes", reported);
+        return await reported;
+    }
+
     /// <summary>Kills the process, as a crash would.</summary>
     /// <exception cref="InvalidOperationException">The process had already exited.</exception>
     public async Task KillAsync()
@@ -187,7 +199,16 @@ public sealed class ServiceProcess : TestService
             {
                 while (output.ReadLine() is { } line)
                 {
-                    AddLogLine(line);
+                    if (line.StartsWith(StartupHook.AllocatedBytesPrefix, StringComparison.Ordinal))
+                    {
+                        _allocatedBytes.Writer.TryWrite(
+                            long.Parse(line[StartupHook.AllocatedBytesPrefix.Length..], CultureInfo.InvariantCulture)
+                        );
+                    }
+                    else
+                    {
+                        AddLogLine(line);
+                    }
                 }
             },
             CancellationToken.None,
