@@ -55,7 +55,7 @@ internal static class BodyDiagnosis
         var readable = new List<JsonProperty>();
         var seen = new HashSet<string>(StringComparer.Ordinal);
         JsonPropertyInfo[] known = [.. type.Properties.Where(property => property.Set is not null)];
-        foreach (JsonProperty field in json.EnumerateObject())
+        foreach ((int index, JsonProperty field) in json.EnumerateObject().Index())
         {
             string path = prefix + field.Name;
             JsonPropertyInfo? member = Array.Find(known, property => property.Name == field.Name);
@@ -81,7 +81,9 @@ internal static class BodyDiagnosis
                 readable.Add(field);
             }
 
-            if (errors.IsFull)
+            // A field that is repeated has only one error however often it occurs, so the rejected fields are counted too.
+            int rejected = index + 1 - readable.Count;
+            if (errors.IsFull || rejected >= RequestErrors.MaxErrors)
             {
                 break;
             }
