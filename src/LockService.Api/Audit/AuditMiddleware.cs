@@ -52,21 +52,20 @@ internal sealed class AuditMiddleware(RequestDelegate next, IOptions<GuardOption
 
     private IEnumerable<AuditedNames> NamesToLog(HttpContext context, RouteAccess? access, AuditCategory category)
     {
-        IEnumerable<AuditedNames> all = AuditedNames.Of(context, access?.Kind);
         if (category == AuditCategory.Rejection)
         {
             // A rejected request changed nothing, so one line is enough even if it named many resources.
-            return all.Take(1);
+            return AuditedNames.Of(context, access?.Kind).Take(1);
         }
 
         if (_options.AuditAllRequests || access?.VerbOf(context.Request.Method) == Verb.Admin)
         {
-            return all;
+            return AuditedNames.Of(context, access?.Kind);
         }
 
         return context.Features.Get<AuditedOperations>() is { } operations
             ? AuditedNames.Of(operations.Items.Where(item => !IsRoutine(item.Action, item.Kind)).Select(item => (item.Kind, item.Name)))
-            : all.Where(names => !IsRoutine(ActionOf(context), names.Kind));
+            : AuditedNames.Of(context, access?.Kind, skipsKind: kind => IsRoutine(ActionOf(context), kind));
     }
 
     private void LogLateRequest(HttpContext context, RouteAccess? access, ProblemKind? problem, IReadOnlyList<string>? lostLeaseIds)
