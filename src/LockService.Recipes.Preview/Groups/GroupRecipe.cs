@@ -137,7 +137,7 @@ internal sealed class GroupRecipe(
         return MemberLease.Of(grant, generation);
     }
 
-    /// <summary>Leaves a group by releasing the member's lease, or ends the delay after a replaced lease. Cannot be cancelled.</summary>
+    /// <summary>Leaves a group by releasing the member's lease. Cannot be cancelled.</summary>
     /// <param name="name">The group.</param>
     /// <param name="leaseId">The member's lease.</param>
     /// <returns>False if the lease has already ended or never existed.</returns>

@@ -33,26 +33,14 @@ internal sealed class MemberLeaseTerminator(
 {
     private readonly HolderRequestQueue<bool> _queue = new(options, clock);
 
-    public async Task<bool> EndAsync(LeaseId leaseId, HolderRemoval removal, Deadline deadline, IdempotencyRecord? record = null)
-    {
-        bool hasEnded = await EndInTurnAsync(leaseId);
-        if (hasEnded || !removal.IsReleaseByHolder)
-        {
-            return hasEnded;
-        }
-
-        // A replaced process that leaves has stopped working, so its partitions need no more delay.
-        return await EndInTurnAsync(new LeaseId(leaseId.Resource, PartitionDelay.NodeOf(leaseId.Node)));
-
-        Task<bool> EndInTurnAsync(LeaseId ended) =>
-            _queue.RunAsync(
-                [ended.Path],
-                terms: null,
-                until => DeleteAsync(ended, removal, until, record),
-                deadline,
-                CancellationToken.None
-            );
-    }
+    public Task<bool> EndAsync(LeaseId leaseId, HolderRemoval removal, Deadline deadline, IdempotencyRecord? record = null) =>
+        _queue.RunAsync(
+            [leaseId.Path],
+            terms: null,
+            until => DeleteAsync(leaseId, removal, until, record),
+            deadline,
+            CancellationToken.None
+        );
 
     /// <summary>Creates the participant through which a transaction can release a member's lease.</summary>
     internal LeaseParticipant Enlist(LeaseId leaseId) => new MemberParticipant(this, bindings, leaseId);

@@ -8,7 +8,8 @@ namespace LockService.Recipes.Preview.Groups;
 /// A join under an existing name ends the old lease at once, but the old process may work on its partitions until that lease would have
 /// expired. Reassigning them sooner would give a partition two owners. The join therefore creates a child of the group, named after the old
 /// lease, that has the old lease's TTL and that nobody renews. While it exists, the old lease keeps its entry in the
-/// <see cref="PartitionAssignment"/>, like a member that has crashed, and a newer lease with that name gets no partitions.
+/// <see cref="PartitionAssignment"/>, like a member that has crashed, and a newer lease with that name gets no partitions. A leave with the old
+/// lease does not end the delay, because a library also leaves when it learns of the loss, while the application's work may still run.
 /// </para>
 /// <para>
 /// A lease without partitions needs no delay. So a group has at most one delay for each name and for each partition, however often its

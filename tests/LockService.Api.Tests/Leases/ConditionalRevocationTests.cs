@@ -171,10 +171,8 @@ public sealed class ConditionalRevocationTests(ServiceFixture fixture)
         Assert.True(await IsHeldAsync(held));
     }
 
-    [Theory]
-    [InlineData("token")]
-    [InlineData("leave")]
-    public async Task Partition_delay_is_shown_and_ends_by_its_token_or_by_the_leave_of_the_replaced_process(string end)
+    [Fact]
+    public async Task Partition_delay_is_shown_and_ends_by_its_token_but_not_by_the_leave_of_the_replaced_process()
     {
         const string Join = """{"member":"ann","ttlMs":600000}""";
         Response old = await SendAsync("POST groups/NAME/join", Join);
@@ -186,19 +184,17 @@ public sealed class ConditionalRevocationTests(ServiceFixture fixture)
         Assert.Single((await SendAsync("GET groups?prefix=NAME")).Json["items"]![0]!["delays"]!.AsArray());
         (await SendAsync($"DELETE groups/NAME?member=bob&fencingToken={delay["fencingToken"]}")).Expect(412);
         (await SendAsync($"DELETE groups/NAME?member=ann&{TokenOf(old)}")).Expect(412);
+        (await SendAsync("POST groups/NAME/leave", $$"""{"leaseId":"{{old.Text("leaseId")}}"}""")).Expect(410);
         Assert.Equal(0, await CountPartitionsAsync(current));
 
         (await EndAsync()).Expect(204);
 
         Assert.Equal(2, await CountPartitionsAsync(current));
         Assert.False((await SendAsync("GET groups/NAME")).Json.ContainsKey("delays"));
-        (await EndAsync()).Expect(end == "token" ? 412 : 410);
+        (await EndAsync()).Expect(412);
         Assert.True(await IsHeldAsync(current));
 
-        Task<Response> EndAsync() =>
-            end == "token"
-                ? SendAsync($"DELETE groups/NAME?member=ann&fencingToken={delay["fencingToken"]}")
-                : SendAsync("POST groups/NAME/leave", $$"""{"leaseId":"{{old.Text("leaseId")}}"}""");
+        Task<Response> EndAsync() => SendAsync($"DELETE groups/NAME?member=ann&fencingToken={delay["fencingToken"]}");
 
         async Task<int> CountPartitionsAsync(Response member)
         {
@@ -211,7 +207,7 @@ public sealed class ConditionalRevocationTests(ServiceFixture fixture)
     }
 
     [Fact]
-    public async Task Release_of_several_leases_ends_the_partition_delay_of_a_replaced_one()
+    public async Task Release_of_several_leases_keeps_the_partition_delay_of_a_replaced_one()
     {
         const string Join = """{"member":"ann","ttlMs":600000}""";
         string old = (await SendAsync("POST groups/NAME/join", Join)).Text("leaseId");
@@ -219,10 +215,9 @@ public sealed class ConditionalRevocationTests(ServiceFixture fixture)
         Response current = await SendAsync("POST groups/NAME/join", Join);
         string batch = $$"""{"leaseIds":["{{old}}","{{(await SendAsync("POST locks/NAME/acquire")).Text("leaseId")}}"]}""";
 
-        Assert.Equal(2, (await SendAsync("POST leases/release", batch)).Expect(200).Number("released"));
+        Assert.Equal(1, (await SendAsync("POST leases/release", batch)).Expect(200).Number("released"));
 
-        Assert.False((await SendAsync("GET groups/NAME")).Json.ContainsKey("delays"));
-        Assert.Equal(0, (await SendAsync("POST leases/release", batch)).Expect(200).Number("released"));
+        Assert.Single((await SendAsync("GET groups/NAME")).Json["delays"]!.AsArray());
         Assert.True(await IsHeldAsync(current));
     }
 

@@ -93,7 +93,7 @@ internal static class GroupEndpoints
     }
 
     /// <summary>Leave a group</summary>
-    /// <remarks>Ends the member's lease. Its partitions are reassigned to the other members. For a process that a join has replaced, it ends the delay of its partitions.</remarks>
+    /// <remarks>Ends the member's lease. Its partitions are reassigned to the other members.</remarks>
     private static async Task<Results<NoContent, LeaseLost>> LeaveAsync(ResourceRequest<ReleaseRequest> request, GroupRecipe groups)
     {
         bool hasLeft = await groups.LeaveAsync(request.Name, request.Body.LeaseId);
