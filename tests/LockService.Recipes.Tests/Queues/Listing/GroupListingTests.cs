@@ -66,4 +66,36 @@ public sealed class GroupListingTests
                 return pages;
             }
         });
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(MessageState.Ready)]
+    public Task Cost_of_a_page_does_not_grow_with_the_segments_after_it(MessageState? state) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            VirtualNetwork network = cluster.NewNetwork();
+            await using CoordinationInstance writer = cluster.StartWithoutSweeps();
+            await using CoordinationInstance reader = cluster.StartWithoutSweeps(network: network);
+            await reader.Layout;
+
+            long before = await AddSegmentsAndListAsync(40);
+            long after = await AddSegmentsAndListAsync(100);
+
+            Assert.InRange(after, 1, before * 1.1);
+            Page<ListedMessage> whole = (await reader.Queues.Messages.ListAsync("q", state, "", 1_000, default, "g"))!;
+            Assert.Equal((140, null), (whole.Items.Count, whole.Next));
+
+            async Task<long> AddSegmentsAndListAsync(int segments)
+            {
+                for (int i = 0; i < segments; i++)
+                {
+                    await PutAsync(writer.Queues, Message(i) with { GroupId = "g" });
+                    await SkipToNextSegmentAsync(cluster);
+                }
+
+                long sent = network.BytesSent;
+                Assert.Equal(5, (await reader.Queues.Messages.ListAsync("q", state, "", 5, default, "g"))!.Items.Count);
+                return network.BytesSent - sent;
+            }
+        });
 }
