@@ -76,13 +76,25 @@ internal static class Program
         // Bundling is off too, so that an id that starts with -h is not read as the help option.
         var parser = new ParserConfiguration { ResponseFileTokenReplacer = null, EnablePosixBundling = false };
         RootCommand root = CreateRoot();
-        if (UsageError.FindMissingSeparator(arguments, words => root.Parse(words, parser)) is { } error)
+        ParseResult Parse(string[] words) => root.Parse(words, parser);
+
+        try
+        {
+            arguments = EmptyValues.Expand(arguments, Parse);
+        }
+        catch (ArgumentException e)
+        {
+            ErrorOutput.Write(e.Message);
+            return ExitCodes.Failed;
+        }
+
+        if (UsageError.FindMissingSeparator(arguments, Parse) is { } error)
         {
             ErrorOutput.Write(error);
             return ExitCodes.Failed;
         }
 
-        ParseResult parsed = root.Parse(arguments is [] or ["help"] ? ["--help"] : arguments, parser);
+        ParseResult parsed = Parse(arguments is [] or ["help"] ? ["--help"] : arguments);
         if (parsed.Action is ParseErrorAction)
         {
             ErrorOutput.Write(UsageError.Describe(parsed));

@@ -20,6 +20,8 @@ public sealed class ResourceList<T> : IAsyncEnumerable<T>
     /// <param name="read">Fetches all pages, with an optional delimiter.</param>
     internal ResourceList(Func<string?, IAsyncEnumerable<ListPage<T>>> read) => _read = read;
 
+    internal IAsyncEnumerable<ListPage<T>> Pages => _read(null);
+
     /// <inheritdoc/>
     public async IAsyncEnumerator<T> GetAsyncEnumerator(CancellationToken cancellationToken = default)
     {

@@ -21,22 +21,16 @@ internal static class MessageCommands
 
     internal static Command[] Create() => [Messages(), Revoke(), Reschedule(), DeleteMessage()];
 
-    /// <summary>Lists the messages in one state, of the whole queue or of the group in <c>--group-id</c>.</summary>
-    internal static IAsyncEnumerable<QueueMessageReply> ListAsync(CommandContext context, string queue, string state)
-    {
-        QueueMessageClient messages = context.Client.Queues.Messages;
-        return context.Get(CommonOptions.GroupId) is { } group
-            ? messages.ListGroupAsync(queue, group, state)
-            : messages.ListAsync(queue, state);
-    }
-
     private static CliCommand Messages()
     {
-        var state = new Option<string>("--state") { Description = "ready, delayed, leased or dead.", DefaultValueFactory = _ => "ready" };
-        state.AcceptOnlyFromAmong("ready", "delayed", "leased", "dead");
+        var state = new Option<string?>("--state")
+        {
+            Description = "ready, delayed, leased or dead; with --group-id also all. Default: ready, or all with --group-id.",
+        };
+        state.AcceptOnlyFromAmong("ready", "delayed", "leased", "dead", "all");
         var command = new CliCommand(
             "messages",
-            "List messages without leasing them. With --group-id, it also shows the dead letter behind which they wait.",
+            "List messages without leasing them. With --group-id, it lists every state, and shows the dead letter behind which they wait.",
             "lockctl queue messages emails --state leased",
             "lockctl queue messages emails --state dead",
             "lockctl queue messages emails --group-id customer-7"
@@ -48,12 +42,17 @@ internal static class MessageCommands
         };
         return command.Reads(context =>
         {
-            Column[] columns = ColumnsFor(context.Get(state), isOneGroup: context.Get(CommonOptions.GroupId) is not null);
-            return context.PrintTableAsync(
-                ListAsync(context, context.Get(s_queue), context.Get(state))
-                    .Select(message => Row.Of(message, [.. columns.Select(column => column.Cell(message))])),
-                columns.Select(column => column.Title)
+            string? group = context.Get(CommonOptions.GroupId);
+            string listed = context.Get(state) ?? (group is null ? "ready" : "all");
+            Column[] columns = ColumnsFor(listed, isOneGroup: group is not null);
+            ResourceList<QueueMessageReply> messages = context.Client.Queues.Messages.List(context.Get(s_queue), listed, group);
+            return Row.PrintPagesAsync(
+                messages.Pages.Select(page => page.Items.Select(RowOf)),
+                columns.Select(column => column.Title),
+                context.IsJson
             );
+
+            Row RowOf(QueueMessageReply message) => Row.Of(message, [.. columns.Select(column => column.Cell(message))]);
         });
     }
 
@@ -70,18 +69,18 @@ internal static class MessageCommands
             new("age", message => ResourceKind.TimeSince(message.EnqueuedAt)),
             new("group", message => message.GroupId ?? ""),
         ];
-        if (state == "leased")
+        if (state is "leased" or "all")
         {
             columns.Add(new("held by", message => message.Owner ?? ""));
             columns.Add(new("held for", message => ResourceKind.Time(message.HeldMs)));
         }
 
-        if (state == "dead")
+        if (state is "dead" or "all")
         {
             columns.Add(new("blocks group", message => message.BlocksGroup == true ? "yes" : ""));
         }
 
-        if (isOneGroup && state is "ready" or "delayed")
+        if (isOneGroup && state is "ready" or "delayed" or "all")
         {
             columns.Add(new("blocked by dead letter", message => message.BlockedBy ?? ""));
         }
@@ -147,6 +146,7 @@ internal static class MessageCommands
     private static CliCommand Reschedule()
     {
         Option<Duration> delay = Duration.CreateOption("--delay", "The delay before the delivery, such as 5m.", "0");
+        var force = new Option<bool>("--force") { Description = "Delay the message even if the rest of its group can then overtake it." };
         return new CliCommand(
             "reschedule",
             "Change when a message or dead letter is delivered.",
@@ -156,11 +156,17 @@ internal static class MessageCommands
             s_queue,
             s_message,
             delay,
+            force,
             s_ifVersion,
             CommonOptions.Reason,
         }.Writes(async context =>
         {
             var change = new ChangeMessageRequest { DelayMs = context.Get(delay).Milliseconds };
+            if (change.DelayMs > 0 && !context.Get(force))
+            {
+                ThrowIfOvertakable(await ReadAsync(context));
+            }
+
             Call call = Call.Post(PathOf(context, "", context.Get(s_ifVersion)), change) with { Method = HttpMethod.Patch };
             CallResult result = await ChangeAsync(context, call);
 
@@ -170,6 +176,17 @@ internal static class MessageCommands
                 context.Print(result.Read<QueueMessageReply>());
             }
         });
+    }
+
+    /// <summary>A message blocks its group only from its first delivery on. Before that, a delay changes the group's order.</summary>
+    private static void ThrowIfOvertakable(QueueMessageReply message)
+    {
+        if (message is { State: "ready", GroupId: { } group, Deliveries: [] })
+        {
+            throw CommandContext.Changed(
+                $"The message has never been delivered, so later messages of the group '{group}' would overtake it. To delay it anyway, pass --force."
+            );
+        }
     }
 
     private static CliCommand DeleteMessage()

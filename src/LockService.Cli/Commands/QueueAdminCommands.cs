@@ -46,27 +46,36 @@ internal static class QueueAdminCommands
     {
         var ids = new Argument<string[]>("message-id")
         {
-            Description = "The dead letters to move. Default: all.",
+            Description = "The dead letters to move. Without ids, pass --all or --if-count.",
             Arity = ArgumentArity.ZeroOrMore,
         };
+        var all = new Option<bool>("--all") { Description = "Move all dead letters." };
         var command = new CliCommand(
             "redrive",
             "Move dead letters back into the queue. Exits with 66 if a given message is not a dead letter.",
-            "lockctl queue redrive emails",
+            "lockctl queue redrive emails --all",
             "lockctl queue redrive emails \"$id\""
         )
         {
             s_queue,
             ids,
+            all,
             s_ifCount,
             CommonOptions.Reason,
         };
         return command.Writes(async context =>
         {
             string[] named = [.. context.Get(ids).Distinct()];
-            if (named.Length > 0 && context.Get(s_ifCount) is not null)
+            bool meansAll = context.Get(all) || context.Get(s_ifCount) is not null;
+            if (named.Length > 0 && meansAll)
             {
-                throw new ArgumentException("--if-count cannot be combined with message ids.");
+                throw new ArgumentException("--all and --if-count cannot be combined with message ids.");
+            }
+
+            // The ids often come from a filter, and a filter that selects nothing must not select everything.
+            if (named.Length == 0 && !meansAll)
+            {
+                throw new ArgumentException("no message id was given. To redrive all dead letters, pass --all or --if-count.");
             }
 
             CallResult result = await ChangeAsync(
@@ -90,7 +99,7 @@ internal static class QueueAdminCommands
         return new CliCommand(
             "purge",
             "Delete all messages in one state. Leased messages stay. To cancel a group, use --state all, because deleting only its dead "
-                + "letter lets the rest run.",
+                + "letter lets the rest run. That exits with 125 if a message of the group is still leased.",
             "lockctl queue purge emails --state dead --if-count 3",
             "lockctl queue purge emails --state all --group-id customer-7"
         )
@@ -128,6 +137,15 @@ internal static class QueueAdminCommands
         );
         PurgeGroupReply reply = result.Read<PurgeGroupReply>();
         context.Print(reply, $"{reply.Purged} purged");
+        if (state == PurgedState.All && reply.Leased > 0)
+        {
+            string queue = UsageError.Quote(context.Get(s_queue));
+            throw new InvalidOperationException(
+                $"the group is not cancelled: {reply.Leased} leased, and a message whose delivery fails is retried. Find and delete it:\n"
+                    + $"  lockctl queue messages {queue} --group-id {UsageError.Quote(group)}\n"
+                    + $"  lockctl queue delete-message --force {queue} MESSAGE-ID"
+            );
+        }
     }
 
     private static CliCommand Delete() =>
@@ -168,21 +186,25 @@ internal static class QueueAdminCommands
         );
     }
 
-    /// <summary>Reads the queue. With <c>--group-id</c>, the counts are that group's, which takes a list of each state.</summary>
+    /// <summary>Reads the queue. With <c>--group-id</c>, the counts are that group's, from a list of its messages.</summary>
     private static async Task<QueueReply> CountAsync(CommandContext context)
     {
         QueueReply queue = await ReadAsync(context, context.Get(s_queue));
-        if (context.Get(CommonOptions.GroupId) is null)
+        if (context.Get(CommonOptions.GroupId) is not { } group)
         {
             return queue;
         }
 
+        Dictionary<string, int> counts = await context
+            .Client.Queues.Messages.ListGroupAsync(queue.Name, group, "all")
+            .CountBy(message => message.State)
+            .ToDictionaryAsync();
         return queue with
         {
-            Ready = await MessageCommands.ListAsync(context, queue.Name, "ready").CountAsync(),
-            Delayed = await MessageCommands.ListAsync(context, queue.Name, "delayed").CountAsync(),
-            Leased = await MessageCommands.ListAsync(context, queue.Name, "leased").CountAsync(),
-            DeadLettered = await MessageCommands.ListAsync(context, queue.Name, "dead").CountAsync(),
+            Ready = counts.GetValueOrDefault("ready"),
+            Delayed = counts.GetValueOrDefault("delayed"),
+            Leased = counts.GetValueOrDefault("leased"),
+            DeadLettered = counts.GetValueOrDefault("dead"),
         };
     }
 

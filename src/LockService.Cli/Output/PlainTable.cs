@@ -33,6 +33,9 @@ internal sealed class PlainTable
         }
     }
 
+    /// <summary>Removes the titles and rows, but keeps the columns' widths for further rows.</summary>
+    internal void Clear() => _lines.Clear();
+
     public override string ToString()
     {
         var text = new StringBuilder();

@@ -18,26 +18,34 @@ internal sealed record Row(string Json, string[] Cells)
     internal static string SingleLine(string json) => PrintableText.Escape(json.Replace('\r', ' ').Replace('\n', ' ').Replace('\t', ' '));
 
     /// <summary>Streams the rows as JSON lines, or collects them into a table.</summary>
-    internal static async Task PrintAsync(IAsyncEnumerable<Row> rows, IEnumerable<string> columns, bool asJson)
-    {
-        int count = 0;
-        var table = new PlainTable(columns);
-        await foreach (Row row in rows)
-        {
-            count++;
-            if (asJson)
-            {
-                StandardOutput.WriteLine(row.Json);
-            }
-            else
-            {
-                table.Add(row.Cells);
-            }
-        }
+    internal static Task PrintAsync(IAsyncEnumerable<Row> rows, IEnumerable<string> columns, bool asJson) =>
+        PrintPagesAsync(rows.Chunk(asJson ? 1 : int.MaxValue), columns, asJson);
 
-        if (!asJson && count > 0)
+    /// <summary>Prints each page as it arrives. A column of the table can become wider from one page to the next.</summary>
+    internal static async Task PrintPagesAsync(IAsyncEnumerable<IEnumerable<Row>> pages, IEnumerable<string> columns, bool asJson)
+    {
+        var table = new PlainTable(columns);
+        await foreach (IEnumerable<Row> page in pages)
         {
-            StandardOutput.Write(table.ToString());
+            bool hasTableRows = false;
+            foreach (Row row in page)
+            {
+                if (asJson)
+                {
+                    StandardOutput.WriteLine(row.Json);
+                }
+                else
+                {
+                    table.Add(row.Cells);
+                    hasTableRows = true;
+                }
+            }
+
+            if (hasTableRows)
+            {
+                StandardOutput.Write(table.ToString());
+                table.Clear();
+            }
         }
     }
 }

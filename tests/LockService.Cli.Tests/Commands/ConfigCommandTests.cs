@@ -27,6 +27,14 @@ public sealed class ConfigCommandTests(ServiceFixture service)
         Assert.Equal("\"red\"", Encoding.UTF8.GetString((await client.Configuration.GetAsync("colour"))!.Bytes));
     }
 
+    [Fact]
+    public async Task Empty_comment_does_not_take_the_name_of_the_file()
+    {
+        Assert.Equal(0, (await ReadAsync("config", "put", "commented", "--comment=", "/etc/passwd")).ExitCode);
+
+        Assert.Equal((await File.ReadAllTextAsync("/etc/passwd")).TrimEnd(), (await ReadAsync("config", "get", "commented")).Output);
+    }
+
     private async Task<(int ExitCode, string Output)> ReadAsync(params string[] command)
     {
         (int exitCode, string output, _) = await Lockctl.RunAsync(service.Address, command);

@@ -17,7 +17,7 @@ public sealed class JsonOutputTests(ServiceFixture service)
     [InlineData("lock force-release printed", "held")]
     [InlineData("election depose printed", "candidates")]
     [InlineData("queue pause printed", "ready")]
-    [InlineData("queue redrive printed", "redriven")]
+    [InlineData("queue redrive printed --all", "redriven")]
     [InlineData("config put printed /etc/hostname", "version")]
     [InlineData("config rollback printed 1", "version")]
     [InlineData("rate-limit take printed --limit 5", "remaining")]

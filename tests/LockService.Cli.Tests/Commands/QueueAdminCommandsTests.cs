@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using LockService.Client;
 using LockService.Contracts;
 using LockService.Contracts.Queues;
@@ -31,7 +33,7 @@ public sealed class QueueAdminCommandsTests(ServiceFixture service)
         Assert.Equal("", await RunAsync("reschedule", "by-hand", ids[0], "--delay", "5m"));
         Assert.Equal("", await RunAsync("delete-message", "by-hand", ids[1]));
         Assert.Equal([ids[2], ids[3]], (await RunAsync("messages", "by-hand", "--json")).Split('\n').Select(line => line.Split('"')[3]));
-        Assert.Equal("0 redriven", await RunAsync("redrive", "by-hand"));
+        Assert.Equal("0 redriven", await RunAsync("redrive", "by-hand", "--all"));
         Assert.Equal("2 purged", await RunAsync("purge", "by-hand", "--state", "ready"));
         Assert.Equal("1 purged", await RunAsync("purge", "by-hand", "--state", "all"));
 
@@ -99,7 +101,7 @@ public sealed class QueueAdminCommandsTests(ServiceFixture service)
         string other = (await QueueAsync("enqueue cancelled 3 --group-id other")).Output;
 
         Assert.Matches(
-            $"BLOCKED BY DEAD LETTER.*\n{waiting} .* a&b +{dead} +2$",
+            $"BLOCKED BY DEAD LETTER.*\n{dead} +dead .* a&b +yes +1\n{waiting} .* a&b +{dead} +2$",
             (await QueueAsync("messages cancelled --group-id a&b")).Output
         );
         Assert.Equal(125, (await QueueAsync("purge cancelled --state all --group-id ")).ExitCode);
@@ -107,6 +109,68 @@ public sealed class QueueAdminCommandsTests(ServiceFixture service)
         Assert.Equal((0, "2 purged", ""), await QueueAsync("purge cancelled --state all --group-id a&b --if-count 2"));
 
         Assert.Matches($"^MESSAGE.* GROUP .*\n{other} .* other +3$", (await QueueAsync("messages cancelled")).Output);
+    }
+
+    [Fact]
+    public async Task Cancelling_a_group_fails_while_one_of_its_messages_is_leased()
+    {
+        string running = (await QueueAsync("enqueue running 1 --group-id g")).Output;
+        await QueueAsync("enqueue running 2 --group-id g");
+        await QueueAsync("dequeue running --ttl 1h --owner mailer-1");
+        Assert.Equal((0, "0 purged", ""), await QueueAsync("purge running --state dead --group-id g"));
+
+        (int exitCode, string output, string errors) = await QueueAsync("purge running --state all --group-id g");
+
+        Assert.Equal((125, "1 purged"), (exitCode, output));
+        Assert.Contains("\n  lockctl queue delete-message --force running", errors, StringComparison.Ordinal);
+        Assert.Matches($"\n{running} +leased .* mailer-1 .*$", (await QueueAsync("messages running --group-id g")).Output);
+        await QueueAsync($"delete-message --force running {running}");
+        Assert.Equal((0, "0 purged", ""), await QueueAsync("purge running --state all --group-id g"));
+    }
+
+    [Fact]
+    public async Task Delay_that_changes_the_order_of_a_group_needs_force()
+    {
+        string first = (await QueueAsync("enqueue overtaken 1 --group-id g")).Output;
+        string second = (await QueueAsync("enqueue overtaken 2 --group-id g")).Output;
+        await QueueAsync($"nack overtaken {(await QueueAsync("dequeue overtaken --ttl 1h")).Output.Split('\t')[0]} --outcome released");
+
+        (int exitCode, _, string errors) = await QueueAsync($"reschedule overtaken {second} --delay 5m");
+
+        Assert.Equal(125, exitCode);
+        Assert.Matches("overtake.*--force", errors);
+        Assert.Equal((0, "", ""), await QueueAsync("messages overtaken --state delayed"));
+        Assert.Equal((0, "", ""), await QueueAsync($"reschedule overtaken {first} --delay 5m"));
+        Assert.Equal((0, "", ""), await QueueAsync($"reschedule overtaken {second} --delay 5m --force"));
+    }
+
+    [Fact]
+    public async Task First_page_of_messages_is_printed_although_the_second_fails()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        Task<(int ExitCode, string Output, string Errors)> listing = Lockctl.RunAsync(
+            new Uri($"http://{listener.LocalEndpoint}"),
+            "queue messages q --group-id g".Split(' ')
+        );
+
+        await RespondAsync(200, """{"items":[{"messageId":"first","state":"ready","body":1,"deliveries":[]}],"next":"a"}""");
+        await RespondAsync(404, """{"status":404,"code":"not-found","detail":"The queue does not exist."}""");
+
+        Assert.Equal(66, (await listing).ExitCode);
+        Assert.Matches("^MESSAGE.*\nfirst +ready", (await listing).Output);
+
+        async Task RespondAsync(int status, string body)
+        {
+            using TcpClient connection = await listener.AcceptTcpClientAsync().WaitAsync(TimeSpan.FromMinutes(2));
+            using var request = new StreamReader(connection.GetStream());
+            while (await request.ReadLineAsync() is not (null or "")) { }
+
+            string type = status == 200 ? "application/json" : "application/problem+json";
+            string response =
+                $"HTTP/1.1 {status} \r\nContent-Type: {type}\r\nContent-Length: {body.Length}\r\nConnection: close\r\n\r\n{body}";
+            await connection.GetStream().WriteAsync(System.Text.Encoding.UTF8.GetBytes(response));
+        }
     }
 
     [Fact]
@@ -124,6 +188,9 @@ public sealed class QueueAdminCommandsTests(ServiceFixture service)
 
         Assert.Matches($"BLOCKED GROUP +BY DEAD LETTER\n(.*\n)?order-7 +{ids[0]}", (await QueueAsync("get blocked")).Output);
         Assert.Matches($"{ids[0]} .* order-7", (await QueueAsync("messages blocked --state dead")).Output);
+        Assert.Matches("pass --all or --if-count", (await QueueAsync("redrive blocked")).Errors);
+        Assert.Equal(125, (await QueueAsync("redrive blocked --all=")).ExitCode);
+        Assert.Equal(125, (await QueueAsync($"redrive blocked --all {ids[0]}")).ExitCode);
         Assert.Equal((0, "1 redriven", ""), await QueueAsync($"redrive blocked {ids[0]}"));
         Assert.Equal(66, (await QueueAsync($"redrive blocked {ids[0]}")).ExitCode);
         Assert.Equal((0, "1 redriven", ""), await QueueAsync("redrive blocked --if-count 1"));
