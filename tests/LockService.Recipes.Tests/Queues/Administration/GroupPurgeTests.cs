@@ -1,6 +1,6 @@
 using LockService.Recipes.Queues;
 using LockService.Recipes.Queues.Administration;
-using LockService.Recipes.Testing;
+using LockService.Simulation.Clients;
 using LockService.Simulation.Scenarios;
 using Xunit;
 using static LockService.Recipes.Tests.Queues.QueueSteps;
