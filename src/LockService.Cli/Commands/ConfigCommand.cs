@@ -59,14 +59,15 @@ internal static class ConfigCommand
             Description = "The file that contains the value. Standard input if omitted or -.",
             DefaultValueFactory = _ => "-",
         };
-        var comment = new Option<string?>("--comment") { Description = "A comment for the key's history." };
+        var comment = new Option<string?>("--comment") { Description = "A comment for the key's history. Empty for none." };
         return new CliCommand("put", "Set a key's value.", "lockctl config put app app.json") { s_key, file, comment, s_ifVersion }.Writes(
             async context =>
             {
                 await using Stream input = OpenInput(context.Get(file));
                 using var body = new MemoryStream();
                 await input.CopyToAsync(body);
-                string path = ResourcePath.WithQuery(PathOf(context), ("comment", context.Get(comment)));
+                string? text = context.Get(comment);
+                string path = ResourcePath.WithQuery(PathOf(context), ("comment", text is "" ? null : text));
                 CallResult result = await ChangeAsync(
                     context,
                     Call.Change(HttpMethod.Put, path) with
