@@ -37,7 +37,7 @@ internal readonly record struct FencingTokensInQuery(IReadOnlyList<long>? Tokens
                 ParameterLocation.Query,
                 Parameter,
                 "The fencing token of the holder that you mean, so that a later holder is not revoked in its place. Repeat the parameter for "
-                    + "several holders. If no lease carries one of the tokens, nothing changes, and the request fails with `precondition-failed`.",
+                    + "several holders. If none of the tokens belongs to a current lease, nothing changes, and the request fails with `precondition-failed`.",
                 new OpenApiSchema
                 {
                     Type = JsonSchemaType.Array,

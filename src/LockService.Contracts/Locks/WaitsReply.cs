@@ -17,7 +17,7 @@ public sealed record WaitsReply(
     [property: Required] IReadOnlyList<BlockingHolderReply> Blocking
 );
 
-/// <summary>A holder that has kept other clients out, however briefly each of them waited.</summary>
+/// <summary>A holder that has kept other clients out. Requests that it caused to be rejected count as well as those that waited.</summary>
 /// <param name="Kind">The kind of resource: `locks`, `semaphores` or `once`.</param>
 /// <param name="Name">The resource's name.</param>
 /// <param name="Owner">The holder. If there are several: the oldest holder of a shared lock, or the newest of a semaphore.</param>

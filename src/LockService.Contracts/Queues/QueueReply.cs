@@ -12,7 +12,7 @@ namespace LockService.Contracts.Queues;
 /// <param name="DeadLettered">The number of dead letters: messages that were rejected or reached `maxDeliveries`.</param>
 /// <param name="OldestAgeMs">
 /// The age of the oldest message in milliseconds, counted from when it first became due or was redriven. Dead letters and messages in their
-/// initial delay do not count. Null if there is no other message.
+/// initial delay do not count. Null if the queue has no message that counts.
 /// </param>
 /// <param name="Paused">Whether delivery is paused.</param>
 /// <param name="Settings">The queue's settings.</param>
@@ -21,8 +21,8 @@ namespace LockService.Contracts.Queues;
 /// minutes, and while the queue is paused. A message that was released with a delay is not due until that delay ends.
 /// </param>
 /// <param name="AsOf">
-/// An opaque value that names the messages of this state. Send it with a purge, a redrive or the deletion of the queue, so that the request
-/// cannot affect messages that you have not seen.
+/// An opaque value that marks the moment at which this state was read. Send it with a purge, a redrive or the deletion of the queue, so
+/// that the request cannot affect messages that you have not seen.
 /// </param>
 /// <param name="BlockedGroups">
 /// Up to 10 message groups that wait behind a dead letter, found among the newest dead letters. Omitted if there are none, and in a list of

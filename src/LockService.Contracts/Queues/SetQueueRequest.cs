@@ -51,9 +51,9 @@ public sealed record SetQueueRequest : IValidatableObject
     public long? DeduplicationWindowMs { get; set; }
 
     /// <summary>
-    /// The time limit for a handler, in milliseconds from its dequeue. An older lease cannot be extended, so it expires and the delivery
-    /// counts as failed. A lease is never shortened, so keep `leaseMs` well below the limit. A delivery that began without a limit counts
-    /// from its next extension. At least 500, or 0 for no limit. A new queue has 0.
+    /// The time limit for a handler, in milliseconds from its dequeue. After that time, the lease cannot be extended, so it expires and the
+    /// delivery counts as failed. A lease is never shortened, so keep `leaseMs` well below the limit. For a message that was dequeued
+    /// before the limit was set, the time counts from the next extension of its lease. At least 500, or 0 for no limit. A new queue has 0.
     /// </summary>
     [Range(0, NewMessage.MaxDelayMs)]
     public long? MaxHoldMs { get; set; }

@@ -26,7 +26,10 @@ public sealed record SemaphoreReply(
     /// <summary>The number of permits that holders and delays have. It can exceed a `limit` that was lowered.</summary>
     public int? InUse { get; init; }
 
-    /// <summary>The delays that keep permits for one TTL after the record of their lease was lost, up to 100; omitted if there are none.</summary>
+    /// <summary>
+    /// If a lease's znode was deleted or lost, its permits stay unavailable for one TTL, because their holder may still be working. This
+    /// lists up to 100 such delays, and is omitted if there are none.
+    /// </summary>
     public IReadOnlyList<DelayReply>? Delays { get; init; }
 }
 

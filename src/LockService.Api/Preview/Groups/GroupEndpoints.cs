@@ -52,8 +52,8 @@ internal static class GroupEndpoints
     /// <remarks>
     /// Grants a membership lease, which is valid for `waitedMs` + `ttlMs`, counted from when you sent the request; renew it before then. A
     /// restarted process should join under the same name. Its old lease then ends immediately, and watchers do not see the member leave. The
-    /// old process may still be working, so no member gets its partitions until one of its TTLs has passed. If the name belongs to another
-    /// principal, the request fails with `name-taken`, unless you have the `admin` permission on the group.
+    /// old process may still be working, so no member gets its partitions until the old lease's TTL has passed once more. If the name
+    /// belongs to another principal, the request fails with `name-taken`, unless you have the `admin` permission on the group.
     /// </remarks>
     private static async Task<Results<Ok<MemberLeaseReply>, LeaseLost>> JoinAsync(
         ResourceRequest<JoinRequest> request,
@@ -102,9 +102,9 @@ internal static class GroupEndpoints
 
     /// <summary>Remove a member</summary>
     /// <remarks>
-    /// Revokes a member's lease and reassigns its partitions at once. Send the member's `fencingToken` to spare a process that has joined
-    /// under the same name since. The member gets `lease-lost` on its next request, and can join again. With the token of one of the
-    /// group's `delays`, the request ends only that delay: do that only if the replaced process has stopped.
+    /// Revokes a member's lease and reassigns its partitions at once. Send the member's `fencingToken`, so that the request does not remove
+    /// a newer process that has joined under the same name. The member gets `lease-lost` on its next request, and can join again. With the
+    /// token of one of the group's `delays`, the request ends only that delay: do that only if the replaced process has stopped.
     /// </remarks>
     private static async Task<Results<NoContent, ResourceNotFound, PreconditionFailed>> RemoveAsync(
         NameInPath path,

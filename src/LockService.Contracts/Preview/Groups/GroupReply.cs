@@ -17,9 +17,14 @@ public sealed record GroupReply(
     public IReadOnlyList<PartitionDelayReply>? Delays { get; init; }
 }
 
-/// <summary>A delay after a join has replaced a process that may still be working on its partitions.</summary>
+/// <summary>
+/// A time in which partitions stay unassigned, because a new process has joined under their owner's name, and the old process may still be
+/// working on them.
+/// </summary>
 /// <param name="Member">The name of the member whose process was replaced.</param>
-/// <param name="FencingToken">Remove the member with this token to end only the delay. It is not the token of any lease.</param>
+/// <param name="FencingToken">
+/// The token that identifies the delay. If you send it in a request to remove the member, the delay ends, and the current member stays.
+/// </param>
 /// <param name="RemainingMs">The approximate time until the partitions are reassigned, in milliseconds.</param>
 public sealed record PartitionDelayReply(
     [property: Required] string Member,
@@ -41,7 +46,10 @@ public sealed record GroupMemberReply(
     [property: Required] long RemainingMs
 )
 {
-    /// <summary>The fencing token of the member's lease. Send it with a removal to spare a process that has rejoined since.</summary>
+    /// <summary>
+    /// The fencing token of the member's lease. Send it when you remove the member, so that you do not remove a newer process with the same
+    /// name.
+    /// </summary>
     public long? FencingToken { get; init; }
 }
 
