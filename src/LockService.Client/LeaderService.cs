@@ -32,7 +32,7 @@ public abstract partial class LeaderService(ElectionClient elections, string ele
 
     Task IHostedLifecycleService.StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>Cancels the work without waiting for it. This covers a client that the host did not create, and so knows no lifetime.</summary>
+    /// <summary>Cancels the work without waiting for it. The host calls this before it stops any service.</summary>
     Task IHostedLifecycleService.StoppingAsync(CancellationToken cancellationToken) =>
         base.StopAsync(new CancellationToken(canceled: true));
 
@@ -41,12 +41,11 @@ public abstract partial class LeaderService(ElectionClient elections, string ele
     /// <inheritdoc/>
     protected sealed override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, elections.ApplicationStopping);
         try
         {
-            await LeadAsync(stop.Token).ConfigureAwait(false);
+            await LeadAsync(stoppingToken).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
         {
             // The host takes a cancellation for a failure unless ApplicationStopping has fired, and StoppingAsync can come before that.
         }

@@ -130,9 +130,7 @@ public static class LockServiceRegistration
         LockServiceOptions options = OptionsOf(provider);
         HttpMessageHandler handler = options.Handler
             ?? provider.GetRequiredService<IHttpMessageHandlerFactory>().CreateHandler(HttpClientName);
-        var client = new LockServiceClient(options with { Handler = handler }, FindLogger(provider));
-        client.Elections.ApplicationStopping = provider.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
-        return client;
+        return new LockServiceClient(options with { Handler = handler }, FindLogger(provider));
     }
 
     /// <summary>Returns null if the application has not set up logging. <c>AddHttpClient</c> then registers a logger that discards everything.</summary>

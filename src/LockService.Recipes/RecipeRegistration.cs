@@ -14,6 +14,8 @@ using Microsoft.Extensions.Logging;
 
 namespace LockService.Recipes;
 
+#pragma warning disable RS0030 // This class registers the components behind ZnodeStore.
+
 /// <summary>Puts an instance together. Each feature lists its own components and sweeps in its folder.</summary>
 internal static class RecipeRegistration
 {

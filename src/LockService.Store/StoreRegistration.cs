@@ -28,6 +28,7 @@ internal static class StoreRegistration
             provider.GetRequiredService<BackgroundWork>(),
             StoreLimits.ReplyBytes(provider.GetRequiredService<CoordinationOptions>())
         ));
+        services.AddSingleton<ZnodeStore>();
         services.AddSingleton<DirectoryIndexes>();
         services.AddSingleton<UnreadableDataLogger>();
         services.AddSingleton<StoreQuotas>();

@@ -31,15 +31,15 @@ public sealed class HostedServiceTests(ServiceFixture service) : IClassFixture<S
     }
 
     [Fact]
-    public async Task Leader_resigns_at_ApplicationStopping()
+    public async Task Leader_resigns_when_the_application_stops_while_a_later_service_drains()
     {
-        using IHost host = BuildHost(AddLeader);
+        using IHost host = BuildHost(services => AddLeader(services).AddHostedService(_ => new Server(WaitForResignationAsync)));
         await host.StartAsync();
         await Eventually.CompletesAsync("it leads", _leads.Task);
 
         host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
 
-        await WaitForResignationAsync();
+        Assert.Null(await Record.ExceptionAsync(() => host.WaitForShutdownAsync()));
     }
 
     [Fact]

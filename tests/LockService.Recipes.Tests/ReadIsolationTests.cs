@@ -361,7 +361,9 @@ public sealed class ReadIsolationTests
     private static async Task ReadFullBatchAsync(CoordinationInstance instance, CancellationToken cancellationToken = default)
     {
         string[] paths = [.. Enumerable.Repeat("/missing", 256)];
-        await instance.Get<BatchedReads>().GetDataAsync(instance.Get<SessionManager>().Current, paths, latest: false, cancellationToken);
+        await instance
+            .Get<BatchedReads>()
+            .GetDataAsync(instance.Get<SessionManager>().Current, paths, Freshness.Session, cancellationToken);
     }
 
     private static Task<NodeData?[]> ReadLargeAsync(
@@ -375,7 +377,7 @@ public sealed class ReadIsolationTests
         return reads.GetDataAsync(
             instance.Get<SessionManager>().Current,
             [$"/{number}"],
-            latest: true,
+            Freshness.Latest,
             cancellationToken,
             reads.MaxReplyBytes / 16
         );

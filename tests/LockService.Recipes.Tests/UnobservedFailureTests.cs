@@ -128,7 +128,7 @@ public sealed class UnobservedFailureTests
         var left = new CancellationToken(canceled: true);
         await FailsAsync(instance.Locks.GetLeaseAsync(held.LeaseId, left));
         var version = new StoredVersion(1, ConfigBodies.NewName(), 0, "text/plain", default, "me", null, null);
-        await FailsAsync(new ConfigBodies(instance.Store, instance.Get<BatchedReads>(), instance.Options).ReadAsync(version, left));
+        await FailsAsync(new ConfigBodies(instance.Get<ZnodeStore>(), instance.Options).ReadAsync(version, left));
 
         // This call's deadline is later than those of all the cancelled calls, so they have ended when it fails.
         await Assert.ThrowsAsync<StoreUnavailableException>(() => instance.Locks.GetLeaseAsync(held.LeaseId, default));

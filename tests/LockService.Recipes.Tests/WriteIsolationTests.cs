@@ -158,7 +158,7 @@ public sealed class WriteIsolationTests
             Task backlog = FormBacklogAsync(instances[0], operations: 1, ManyBytes);
             using (Turn other = instances[1].Get<TurnTaking>().Begin("/lockservice/locks/l"))
             {
-                other.OnConflict(isUrgent: true);
+                other.OnConflict(requestsTurnEarly: true);
                 Assert.True(await other.WaitAsync(instances[1].Get<CommitPipelines>().NewDeadline()));
             }
 
@@ -205,7 +205,7 @@ public sealed class WriteIsolationTests
                 await Task.WhenAll(some.Select(queue => EnqueueAsync(instance, queue, load == "consumers" ? 100 : 1)));
             }
 
-            AcquireOptions options = s_try with { Ttl = TimeSpan.FromSeconds(3) };
+            AcquireOptions options = s_try with { Ttl = TimeSpan.FromSeconds(0.6) };
             string lease = (await TestInstances.GrantedAsync(instance.Locks.AcquireAsync("l", options, default))).LeaseId;
             TimeSpan end = cluster.Now + (2 * options.Ttl);
             Task batches = Task.WhenAll(queues.Select(SendBatchesAsync));

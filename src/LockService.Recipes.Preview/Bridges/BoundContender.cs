@@ -1,6 +1,7 @@
 using System.Text;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
+using LockService.Store;
 using LockService.Store.Commit;
 using LockService.Store.Reads;
 using LockService.ZooKeeper;
@@ -54,17 +55,17 @@ internal sealed class BoundContender(string binding, string prefix, string? cont
 }
 
 /// <summary>Finds the contenders that must be deleted together with a lease.</summary>
-internal sealed class BoundContenderReader(BatchedReads reads) : IBindingReader
+internal sealed class BoundContenderReader : IBindingReader
 {
     public async Task<IEnumerable<Binding>> ReadAsync(
-        ZooKeeperClient client,
+        StoreSession session,
         string lease,
         IReadOnlyList<string> children,
         CancellationToken cancellationToken
     )
     {
         string[] paths = [.. children.Where(name => name[0] == BoundContender.Mark).Select(name => $"{lease}/{name}")];
-        NodeData?[] nodes = await reads.GetDataAsync(client, paths, latest: false, cancellationToken);
+        NodeData?[] nodes = await session.GetDataAsync(paths, Freshness.Session, cancellationToken);
         (string Path, string Prefix)[] bindings =
         [
             .. paths
@@ -73,7 +74,7 @@ internal sealed class BoundContenderReader(BatchedReads reads) : IBindingReader
                 .Select(pair => (pair.First, Encoding.UTF8.GetString(pair.Second!.Data.Span))),
         ];
         string[] directories = [.. bindings.Select(binding => LeaseResource.ParentOf(binding.Prefix))];
-        DirectoryListing?[] listings = await reads.ListAsync(client, directories, latest: false, cancellationToken);
+        DirectoryListing?[] listings = await session.ListAsync(directories, Freshness.Session, cancellationToken);
         return bindings.Select(
             (binding, i) =>
             {

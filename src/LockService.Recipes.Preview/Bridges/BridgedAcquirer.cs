@@ -7,7 +7,6 @@ using LockService.Recipes.Leases.Tracking;
 using LockService.Recipes.Leases.Waiting;
 using LockService.Store;
 using LockService.Store.Background;
-using LockService.Store.Commit;
 using LockService.Store.Idempotency;
 using LockService.Store.Instances;
 using LockService.Store.Requests;
@@ -196,14 +195,14 @@ internal sealed class ContenderWaits(
 }
 
 /// <summary>Renews and releases a lease on a bridged lock that has not been returned to its client yet.</summary>
-internal sealed class BridgedGrants(Renewer renewer, LeaseTerminator terminator, LeaseExpiryTable expiryTable, CommitPipelines pipelines)
+internal sealed class BridgedGrants(Renewer renewer, LeaseTerminator terminator, LeaseExpiryTable expiryTable, ZnodeStore store)
 {
     internal static StoreUnavailableException Lost() => new("The request lost its position in the queue of waiters.");
 
     internal int VersionOf(LeaseRequest request) => expiryTable.VersionOf(request.LeaseId.Path) ?? 0;
 
     internal Task<LeaseGrant?> RenewAsync(LeaseRequest request, RenewTerms terms, IdempotencyRecord? record) =>
-        renewer.RenewAsync(request.LeaseId, terms.WithRecord(record, request.LeaseId), pipelines.NewDeadline(), CancellationToken.None);
+        renewer.RenewAsync(request.LeaseId, terms.WithRecord(record, request.LeaseId), store.NewDeadline(), CancellationToken.None);
 
     /// <summary>
     /// Releases the lease, unless its idempotency record was written: a retry may then have returned the lease to the client. The record is
@@ -211,5 +210,5 @@ internal sealed class BridgedGrants(Renewer renewer, LeaseTerminator terminator,
     /// renewal, so it fails if the record was written.
     /// </summary>
     internal Task ReleaseAsync(LeaseRequest request, int version) =>
-        terminator.EndAsync(request.LeaseId, new HolderRemoval(request.Node, Version: version), pipelines.NewDeadline());
+        terminator.EndAsync(request.LeaseId, new HolderRemoval(request.Node, Version: version), store.NewDeadline());
 }

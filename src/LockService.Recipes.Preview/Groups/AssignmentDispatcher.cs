@@ -7,7 +7,6 @@ using LockService.Store.Background;
 using LockService.Store.Commit;
 using LockService.Store.Feeds;
 using LockService.Store.Idempotency;
-using LockService.Store.Reads;
 using LockService.Store.Transactions;
 
 namespace LockService.Recipes.Preview.Groups;
@@ -19,9 +18,8 @@ internal sealed class AssignmentDispatcher(
     GroupReader groupReader,
     LeaseExpiryTable expiryTable,
     IdempotentRequests idempotency,
-    StoreClient store,
+    ZnodeStore store,
     LeaseZnodeReader znodes,
-    CommitPipelines pipelines,
     TransactionRunner transactions,
     BackgroundWork background,
     TimeProvider clock,
@@ -65,7 +63,7 @@ internal sealed class AssignmentDispatcher(
 
         var write = new AtomicWrite(record.Path);
         record.AddTo(write, "{}"u8);
-        return (await pipelines.CommitAsync(write, deadline, CancellationToken.None)).Committed;
+        return (await store.CommitAsync(write, deadline)).Committed;
     }
 
     private Task<AssignmentResult> LongPollAsync(LeaseId leaseId, AssignmentOptions options, CancellationToken cancellationToken) =>
@@ -93,7 +91,7 @@ internal sealed class AssignmentDispatcher(
         }
 
         cancellationToken.ThrowIfCancellationRequested();
-        var request = new PendingAssignment(caller, options.Partitions, options.Released, pipelines.NewDeadline());
+        var request = new PendingAssignment(caller, options.Partitions, options.Released, store.NewDeadline());
         writer.Add(request);
         return await request.WaitAsync(cancellationToken);
     }

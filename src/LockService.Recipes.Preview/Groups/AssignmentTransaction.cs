@@ -25,7 +25,7 @@ namespace LockService.Recipes.Preview.Groups;
 /// <param name="requests">The batch. Rejected requests are completed and removed; the writer completes the others.</param>
 /// <param name="cached">The snapshot after the previous batch; null if there is none.</param>
 internal sealed class AssignmentTransaction(
-    StoreClient store,
+    ZnodeStore store,
     LeaseZnodeReader znodes,
     LeaseResource group,
     List<PendingAssignment> requests,
@@ -48,7 +48,7 @@ internal sealed class AssignmentTransaction(
     {
         // A second load means that the write has conflicted. The group has then changed, so skip the cached snapshot and read it in full.
         bool isRetry = _writtenBytes is not null;
-        Snapshot = await store.RunWithRetriesAsync((client, token) => ReadAsync(client, isRetry ? null : cached, token), deadline);
+        Snapshot = await store.InSessionAsync((session, token) => ReadAsync(session, isRetry ? null : cached, token), deadline);
 
         // The instance that created a delay may have stopped.
         IEnumerable<string> delays = Snapshot.Children.Where(PartitionDelay.IsNode).Select(group.ChildPath);
@@ -160,21 +160,21 @@ internal sealed class AssignmentTransaction(
     /// children have changed. Otherwise reads the data and the children.
     /// </summary>
     private async Task<AssignmentSnapshot> ReadAsync(
-        ZooKeeperClient client,
+        StoreSession session,
         AssignmentSnapshot? candidate,
         CancellationToken cancellationToken
     )
     {
         if (candidate is not null)
         {
-            Stat? latest = await StoreClient.GetLatestStatAsync(client, group.Path, cancellationToken);
+            Stat? latest = await session.Direct.ExistsAsync(group.Path, Freshness.Latest, cancellationToken);
             if (latest is { } stat && (stat.ModifiedZxid, stat.ChildrenZxid) == (candidate.Stat.ModifiedZxid, candidate.Stat.ChildrenZxid))
             {
                 return candidate;
             }
         }
 
-        GroupListing listing = await GroupListing.ReadAsync(client, group.Path, cancellationToken);
+        GroupListing listing = await GroupListing.ReadAsync(session, group.Path, cancellationToken);
         if (listing.Directory is not { } directory)
         {
             return AssignmentSnapshot.Missing;

@@ -3,7 +3,6 @@ using LockService.Recipes.Leases.Reading;
 using LockService.Store;
 using LockService.Store.Background;
 using LockService.Store.Batching.Writes;
-using LockService.Store.Reads;
 using LockService.Store.Transactions;
 
 namespace LockService.Recipes.Preview.Groups;
@@ -20,7 +19,7 @@ namespace LockService.Recipes.Preview.Groups;
 /// <para>Threading: one batch runs at a time. Other threads only add requests and read the immutable cached snapshot.</para>
 /// </remarks>
 internal sealed class AssignmentWriter(
-    StoreClient store,
+    ZnodeStore store,
     LeaseZnodeReader znodes,
     TransactionRunner transactions,
     BackgroundWork background,

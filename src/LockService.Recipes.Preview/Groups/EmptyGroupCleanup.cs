@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using LockService.Store;
 using LockService.Store.Background;
 using LockService.Store.Commit;
 using LockService.Store.Instances;
@@ -8,13 +9,7 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Preview.Groups;
 
 /// <summary>Deletes the groups whose last member has left. Thread-safe.</summary>
-internal sealed class EmptyGroupCleanup(
-    StoreClient store,
-    CommitPipelines pipelines,
-    BackgroundCleanups cleanups,
-    InstanceLifetime lifetime,
-    TimeProvider clock
-)
+internal sealed class EmptyGroupCleanup(ZnodeStore store, BackgroundCleanups cleanups, InstanceLifetime lifetime, TimeProvider clock)
 {
     /// <summary>How long an empty group is kept, so that a group in active use is not deleted and re-created for every member.</summary>
     private static readonly TimeSpan s_idleTime = TimeSpan.FromSeconds(10);
@@ -33,13 +28,10 @@ internal sealed class EmptyGroupCleanup(
             {
                 await Task.Delay(s_idleTime, clock, lifetime.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 _scheduledGroups.TryRemove(group, out _);
-                Stat? current = await store.RunWithRetriesAsync(
-                    (client, token) => client.ExistsAsync(group, token),
-                    CancellationToken.None
-                );
+                Stat? current = await store.InSessionAsync((session, token) => session.Direct.ExistsAsync(group, Freshness.Session, token));
                 if (current is { ChildCount: 0 })
                 {
-                    await pipelines.CommitAsync(new AtomicWrite(group).Delete(group, -1), CancellationToken.None);
+                    await store.CommitAsync(new AtomicWrite(group).Delete(group, -1));
                 }
             });
         }

@@ -32,16 +32,17 @@ internal sealed record GroupListing(NodeData? Directory, IReadOnlySet<string> Ch
     /// <summary>The membership generation of an existing group, given the stat of its znode.</summary>
     internal static long GenerationOf(Stat directory) => GenerationOf(directory.ChildrenZxid, directory.ChildCount > 0);
 
-    internal static async Task<GroupListing> ReadAsync(ZooKeeperClient client, string path, CancellationToken cancellationToken)
+    internal static async Task<GroupListing> ReadAsync(StoreSession session, string path, CancellationToken cancellationToken)
     {
         string parent = path[..path.LastIndexOf('/')];
-        Task sync = client.CatchUpAsync(cancellationToken);
+        Task sync = session.Direct.CatchUpAsync(Freshness.Latest, cancellationToken);
 
         // These reads are not a snapshot, so their order matters. The children are read after the data (the stored assignment). If the
         // assignment names a member that is not among the children, that member has therefore left; it cannot be a member that joined
         // between the reads. The parent is read last, so that if the group is missing, the parent's zxid includes the group's deletion.
-        Task<ReadBatchResult> reading = client.ReadAsync(
+        Task<ReadBatchResult> reading = session.Direct.ReadAsync(
             new ReadBatch().GetData(path).GetChildren(path).GetData(parent),
+            Freshness.Session,
             cancellationToken
         );
         await Task.WhenAll(sync, reading);

@@ -11,8 +11,7 @@ namespace LockService.Recipes.Preview.Groups;
 /// </summary>
 internal sealed class GroupPageReader(
     GroupReader reader,
-    StoreClient store,
-    BatchedReads reads,
+    ZnodeStore store,
     DirectoryIndexes indexes,
     UnreadableDataLogger unreadable,
     CoordinationOptions options
@@ -33,17 +32,17 @@ internal sealed class GroupPageReader(
     internal Task<Page<GroupState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
     {
         var page = new PageRequest(prefix, after, limit);
-        return store.RunWithRetriesAsync(
-            (client, token) =>
+        return store.InSessionAsync(
+            (session, token) =>
                 page.ReadAsync(
                     indexes,
-                    client,
+                    session,
                     LeaseResource.DirectoryOf(options.Root, LeaseKind.Group),
                     names =>
                         names
                             .Chunk(Math.Max(page.ReadAtOnce, MinNamesAtOnce))
                             .ToAsyncEnumerable()
-                            .SelectMany((chunk, stop) => ReadAsync(client, chunk, page, stop)),
+                            .SelectMany((chunk, stop) => ReadAsync(session, chunk, page, stop)),
                     group => group.Name,
                     token
                 ),
@@ -53,7 +52,7 @@ internal sealed class GroupPageReader(
 
     /// <remarks>The read of the names was linearizable, so these later reads on the same session need no sync.</remarks>
     private async ValueTask<IEnumerable<GroupState>> ReadAsync(
-        ZooKeeperClient client,
+        StoreSession session,
         string[] names,
         PageRequest page,
         CancellationToken cancellationToken
@@ -61,9 +60,11 @@ internal sealed class GroupPageReader(
     {
         // A batch can read a stat only together with the data, and the data of a group is its assignment, which can be large.
         LeaseResource[] resources = [.. names.Select(name => new LeaseResource(options.Root, LeaseKind.Group, name))];
-        Stat?[] stats = await Task.WhenAll(resources.Select(group => client.ExistsAsync(group.Path, cancellationToken)));
+        Stat?[] stats = await Task.WhenAll(
+            resources.Select(group => session.Direct.ExistsAsync(group.Path, Freshness.Session, cancellationToken))
+        );
 
-        var plan = new ReadPlan(reads, client);
+        var plan = session.NewPlan();
         List<ListedGroup> groups = [];
         foreach ((LeaseResource resource, Stat? stat) in resources.Zip(stats))
         {

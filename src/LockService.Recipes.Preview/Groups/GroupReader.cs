@@ -12,30 +12,24 @@ namespace LockService.Recipes.Preview.Groups;
 /// <summary>
 /// Reads groups and their members. It reports the leases that it reads to <see cref="LeaseExpiryTable"/>, which tracks their expiry.
 /// </summary>
-internal sealed class GroupReader(
-    LeaseReader leaseReader,
-    LeaseExpiryTable expiryTable,
-    StoreClient store,
-    BatchedReads reads,
-    CoordinationOptions options
-)
+internal sealed class GroupReader(LeaseReader leaseReader, LeaseExpiryTable expiryTable, ZnodeStore store, CoordinationOptions options)
 {
     /// <summary>Keeps each ZooKeeper response below 1 MiB, even if every member has data of the maximum size.</summary>
     private const int MembersPerRead = 200;
 
     /// <summary>Reads a group. The read is linearizable.</summary>
-    /// <param name="client">The ZooKeeper session.</param>
+    /// <param name="session">The ZooKeeper session.</param>
     /// <param name="group">The group.</param>
     /// <param name="maxMembers">The maximum number of members to return, in name order.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
     internal async Task<GroupState> ReadAsync(
-        ZooKeeperClient client,
+        StoreSession session,
         LeaseResource group,
         int maxMembers,
         CancellationToken cancellationToken
     )
     {
-        GroupListing listing = await GroupListing.ReadAsync(client, group.Path, cancellationToken);
+        GroupListing listing = await GroupListing.ReadAsync(session, group.Path, cancellationToken);
         var members = new List<GroupMember>();
         IEnumerable<string> names = listing
             .Children.Select(MemberRecord.MemberOf)
@@ -44,14 +38,14 @@ internal sealed class GroupReader(
             .Take(maxMembers);
         foreach (string[] batch in names.Chunk(MembersPerRead))
         {
-            await foreach (GroupMember member in ReadMembersAsync(client, group, batch, cancellationToken))
+            await foreach (GroupMember member in ReadMembersAsync(session, group, batch, cancellationToken))
             {
                 members.Add(member);
             }
         }
 
         string[] delays = [.. listing.Children.Where(PartitionDelay.IsNode).Order(StringComparer.Ordinal).Select(group.ChildPath)];
-        NodeData?[] delayNodes = await reads.GetDataAsync(client, delays, latest: false, cancellationToken);
+        NodeData?[] delayNodes = await session.GetDataAsync(delays, Freshness.Session, cancellationToken);
         return new GroupState(group.Name, listing.Generation, members)
         {
             Delays = [.. delays.Zip(delayNodes).Where(pair => pair.Second is not null).Select(pair => DelayOf(pair.First, pair.Second!))],
@@ -69,10 +63,7 @@ internal sealed class GroupReader(
         }
 
         string path = leaseId.Resource.ChildPath(MemberRecord.NodeOf(holder.Owner));
-        NodeData?[] nodes = await store.RunWithRetriesAsync(
-            (client, token) => reads.GetDataAsync(client, [path], latest: true, token),
-            cancellationToken
-        );
+        NodeData?[] nodes = await store.GetDataAsync([path], Freshness.Latest, cancellationToken);
         return nodes[0] is { } node && MemberRecord.ParseOrThrow(node.Data) is { } record && record.Lease == leaseId.Node
             ? (holder.Owner, record)
             : null;
@@ -88,10 +79,7 @@ internal sealed class GroupReader(
         }
 
         string path = group.ChildPath(MemberRecord.NodeOf(member));
-        NodeData?[] nodes = await store.RunWithRetriesAsync(
-            (client, token) => reads.GetDataAsync(client, [path], latest: true, token),
-            deadline
-        );
+        NodeData?[] nodes = await store.GetDataAsync([path], Freshness.Latest, deadline);
         LeaseId? leaseId = nodes[0] is { } node ? new LeaseId(group, MemberRecord.ParseOrThrow(node.Data).Lease) : null;
         if (leaseId is null || tokens is null)
         {
@@ -108,10 +96,7 @@ internal sealed class GroupReader(
         string path = new LeaseResource(options.Root, LeaseKind.Group, grant.Name).Path;
         try
         {
-            Stat? stat = await store.RunWithRetriesAsync(
-                (client, token) => StoreClient.GetLatestStatAsync(client, path, token),
-                CancellationToken.None
-            );
+            Stat? stat = await store.InSessionAsync((session, token) => session.Direct.ExistsAsync(path, Freshness.Latest, token));
             return stat is { } current
                 ? GroupListing.GenerationOf(current)
                 : GroupListing.GenerationOf(grant.FencingToken, hasMembers: true);
@@ -154,10 +139,7 @@ internal sealed class GroupReader(
 
     private async Task<LeaseId?> FindDelayAsync(LeaseResource group, string member, IReadOnlyList<long> tokens, Deadline deadline)
     {
-        GroupListing listing = await store.RunWithRetriesAsync(
-            (client, token) => GroupListing.ReadAsync(client, group.Path, token),
-            deadline
-        );
+        GroupListing listing = await store.InSessionAsync((session, token) => GroupListing.ReadAsync(session, group.Path, token), deadline);
         LeaseId[] named =
         [
             .. listing
@@ -170,16 +152,15 @@ internal sealed class GroupReader(
 
     /// <summary>Reads the member znodes and then their lease znodes. Skips members whose lease has ended since the listing.</summary>
     private async IAsyncEnumerable<GroupMember> ReadMembersAsync(
-        ZooKeeperClient client,
+        StoreSession session,
         LeaseResource group,
         string[] names,
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        NodeData?[] nodes = await reads.GetDataAsync(
-            client,
+        NodeData?[] nodes = await session.GetDataAsync(
             [.. names.Select(name => group.ChildPath(MemberRecord.NodeOf(name)))],
-            latest: false,
+            Freshness.Session,
             cancellationToken
         );
         (string Name, MemberRecord Record)[] members =
@@ -189,10 +170,9 @@ internal sealed class GroupReader(
             where record is not null
             select (pair.First, record),
         ];
-        NodeData?[] leases = await reads.GetDataAsync(
-            client,
+        NodeData?[] leases = await session.GetDataAsync(
             [.. members.Select(member => group.ChildPath(member.Record.Lease))],
-            latest: false,
+            Freshness.Session,
             cancellationToken
         );
         for (int i = 0; i < members.Length; i++)

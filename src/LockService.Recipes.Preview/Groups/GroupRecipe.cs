@@ -3,7 +3,6 @@ using LockService.Recipes.Leases.Holding;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Locks;
 using LockService.Store;
-using LockService.Store.Commit;
 using LockService.Store.Feeds;
 using LockService.Store.Reads;
 using LockService.Store.Requests;
@@ -47,7 +46,7 @@ internal sealed class GroupRecipe(
     GroupPageReader pages,
     GroupWatches watches,
     AssignmentDispatcher assignments,
-    CommitPipelines pipelines,
+    ZnodeStore store,
     TimeProvider clock
 )
 {
@@ -167,7 +166,7 @@ internal sealed class GroupRecipe(
     {
         LeaseResource group = leaseManager.ResourceNamed(name);
         ResourceName.ThrowIfInvalid(member);
-        Deadline deadline = pipelines.NewDeadline();
+        Deadline deadline = store.NewDeadline();
         int conflicts = 0;
         LeaseId? leaseId = await reader.FindLeaseAsync(group, member, fencingTokens, deadline);
         while (!deadline.HasPassed(clock))

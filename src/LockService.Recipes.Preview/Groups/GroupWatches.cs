@@ -1,15 +1,15 @@
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Tracking;
+using LockService.Store;
 using LockService.Store.Background;
 using LockService.Store.Batching;
 using LockService.Store.Feeds;
-using LockService.Store.Reads;
 
 namespace LockService.Recipes.Preview.Groups;
 
 /// <summary>Long polls and event streams of a group's members. Thread-safe.</summary>
 internal sealed class GroupWatches(
-    StoreClient store,
+    ZnodeStore store,
     GroupReader reader,
     BackgroundWork background,
     OverdueLeaseExpirer overdue,
@@ -84,11 +84,7 @@ internal sealed class GroupWatches(
     private Task<GroupState> ReadSharedAsync(LeaseResource group, CancellationToken cancellationToken) =>
         _reads.ReadAsync(
             group.Path,
-            () =>
-                store.RunWithRetriesAsync(
-                    (client, token) => reader.ReadAsync(client, group, GroupRecipe.MaxMembers, token),
-                    CancellationToken.None
-                ),
+            () => store.InSessionAsync((session, token) => reader.ReadAsync(session, group, GroupRecipe.MaxMembers, token)),
             cancellationToken
         );
 }

@@ -6,7 +6,6 @@ using LockService.Store;
 using LockService.Store.Commit;
 using LockService.Store.Idempotency;
 using LockService.Store.Instances;
-using LockService.Store.Reads;
 using LockService.Store.Requests;
 using LockService.Store.Transactions;
 
@@ -16,7 +15,7 @@ namespace LockService.Recipes.Preview.Groups;
 internal sealed class JoinRunner(
     TransactionRunner transactions,
     JoinTracker tracker,
-    StoreClient store,
+    ZnodeStore store,
     LeaseBindingsReader boundKeys,
     InstanceLifetime lifetime,
     TimeProvider clock

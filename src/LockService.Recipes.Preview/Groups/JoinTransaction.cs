@@ -21,7 +21,7 @@ namespace LockService.Recipes.Preview.Groups;
 /// joins within the member limit. Each request has its own <see cref="JoinTransaction"/> object.
 /// </remarks>
 internal sealed class JoinTransaction(
-    StoreClient store,
+    ZnodeStore store,
     LeaseBindingsReader boundKeys,
     JoinTracker tracker,
     TimeProvider clock,
@@ -85,7 +85,7 @@ internal sealed class JoinTransaction(
     /// </summary>
     internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
     {
-        _snapshot = await store.RunWithRetriesAsync(ReadSnapshotAsync, deadline);
+        _snapshot = await store.InSessionAsync(ReadSnapshotAsync, deadline);
         _boundKeys = null;
         if (OldLease is { } oldLease)
         {
@@ -132,7 +132,7 @@ internal sealed class JoinTransaction(
     {
         if (rejection.Error == ErrorCode.NoNode && _snapshot.Directory is null)
         {
-            return store.RunWithRetriesAsync(group.EnsureDirectoryAsync, deadline);
+            return store.EnsureDirectoryAsync(group.Directory, deadline);
         }
 
         return RevocationNotice.CreateFolderIfMissingAsync(store, group.Root, write, rejection, deadline);
@@ -162,21 +162,21 @@ internal sealed class JoinTransaction(
         write.CreateReplaySafe(path, delay.ToBytes());
     }
 
-    private async Task<JoinSnapshot> ReadSnapshotAsync(ZooKeeperClient client, CancellationToken cancellationToken)
+    private async Task<JoinSnapshot> ReadSnapshotAsync(StoreSession session, CancellationToken cancellationToken)
     {
-        Task sync = client.CatchUpAsync(cancellationToken);
-        Task<Stat?> directoryRead = client.ExistsAsync(group.Path, cancellationToken);
-        Task<NodeData?> memberRead = client.GetDataAsync(_memberPath, cancellationToken);
+        Task sync = session.Direct.CatchUpAsync(Freshness.Latest, cancellationToken);
+        Task<Stat?> directoryRead = session.Direct.ExistsAsync(group.Path, Freshness.Session, cancellationToken);
+        Task<NodeData?> memberRead = session.Direct.GetDataAsync(_memberPath, Freshness.Session, cancellationToken);
         await Task.WhenAll(sync, directoryRead, memberRead);
         Stat? directory = await directoryRead;
         if (await memberRead is not { } member)
         {
-            return await CountDelaysIfFullAsync(client, directory, cancellationToken);
+            return await CountDelaysIfFullAsync(session, directory, cancellationToken);
         }
 
         string oldLease = group.ChildPath(MemberRecord.ParseOrThrow(member.Data).Lease);
-        Task<NodeData?> leaseRead = client.GetDataAsync(oldLease, cancellationToken);
-        Task<NodeData?> assignmentRead = client.GetDataAsync(group.Path, cancellationToken);
+        Task<NodeData?> leaseRead = session.Direct.GetDataAsync(oldLease, Freshness.Session, cancellationToken);
+        Task<NodeData?> assignmentRead = session.Direct.GetDataAsync(group.Path, Freshness.Session, cancellationToken);
         await Task.WhenAll(leaseRead, assignmentRead);
         if (await leaseRead is { } lease && await assignmentRead is { } assignment)
         {
@@ -190,19 +190,19 @@ internal sealed class JoinTransaction(
         // Otherwise the member left between the two reads, and another join may since have re-created the member znode with the same
         // version (the ABA problem). An update would then pass its version check and leave two live leases for one name. So this join
         // creates the znode instead, which conflicts if the znode exists.
-        Stat? current = await client.ExistsAsync(_memberPath, cancellationToken);
+        Stat? current = await session.Direct.ExistsAsync(_memberPath, Freshness.Session, cancellationToken);
         return new JoinSnapshot(directory, current?.ModifiedZxid == member.Stat.ModifiedZxid ? member.Stat.Version : null);
     }
 
     /// <summary>Delays are children of the group too. Listing the children is worth its cost only if the group appears to be full.</summary>
-    private async Task<JoinSnapshot> CountDelaysIfFullAsync(ZooKeeperClient client, Stat? directory, CancellationToken cancellationToken)
+    private async Task<JoinSnapshot> CountDelaysIfFullAsync(StoreSession session, Stat? directory, CancellationToken cancellationToken)
     {
         if ((directory?.ChildCount ?? 0) < GroupRecipe.MaxMembers * GroupListing.ZnodesPerMember)
         {
             return new JoinSnapshot(directory);
         }
 
-        GroupListing listing = await GroupListing.ReadAsync(client, group.Path, cancellationToken);
+        GroupListing listing = await GroupListing.ReadAsync(session, group.Path, cancellationToken);
         return new JoinSnapshot(listing.Directory?.Stat, Delays: listing.Children.Count(PartitionDelay.IsNode));
     }
 

@@ -8,7 +8,6 @@ using LockService.Recipes.Leases.Tracking;
 using LockService.Store;
 using LockService.Store.Commit;
 using LockService.Store.Idempotency;
-using LockService.Store.Reads;
 using LockService.Store.Transactions;
 using LockService.ZooKeeper;
 
@@ -24,7 +23,7 @@ internal sealed class MemberLeaseTerminator(
     LeaseBindingsReader bindings,
     LeaseReader leaseReader,
     LeaseMetrics metrics,
-    StoreClient store,
+    ZnodeStore store,
     TransactionRunner transactions,
     EmptyGroupCleanup emptyGroups,
     CoordinationOptions options,
@@ -119,7 +118,7 @@ internal sealed class MemberLeaseTerminator(
     private sealed class MemberDeletion(
         LeaseExpiryTable expiryTable,
         LeaseBindingsReader bindings,
-        StoreClient store,
+        ZnodeStore store,
         string root,
         LeaseId leaseId,
         LeaseRecord record,

@@ -9,7 +9,7 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Preview.Groups;
 
 /// <summary>Finds the leases of members, and the delays after replaced leases, among the children of their groups.</summary>
-internal sealed class MemberScanner(LeaseZnodeReader znodes, StoreClient store, CoordinationOptions options) : ILeaseScanner
+internal sealed class MemberScanner(LeaseZnodeReader znodes, ZnodeStore store, CoordinationOptions options) : ILeaseScanner
 {
     private const int ListedAtOnce = 256;
 
@@ -21,9 +21,13 @@ internal sealed class MemberScanner(LeaseZnodeReader znodes, StoreClient store, 
     {
         foreach (string[] names in nodes.Chunk(ListedAtOnce))
         {
-            ReadBatchResult listed = await store.RunWithRetriesAsync(
-                (client, token) =>
-                    client.ReadAsync(names.Aggregate(new ReadBatch(), (batch, name) => batch.GetChildren($"{_parent}/{name}")), token),
+            ReadBatchResult listed = await store.InSessionAsync(
+                (session, token) =>
+                    session.Direct.ReadAsync(
+                        names.Aggregate(new ReadBatch(), (batch, name) => batch.GetChildren($"{_parent}/{name}")),
+                        Freshness.Session,
+                        token
+                    ),
                 cancellationToken
             );
             await znodes.StartTrackingAsync(

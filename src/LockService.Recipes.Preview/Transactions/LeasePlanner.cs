@@ -7,7 +7,6 @@ using LockService.Recipes.Locks;
 using LockService.Recipes.Preview.Groups;
 using LockService.Store;
 using LockService.Store.Documents;
-using LockService.Store.Reads;
 
 namespace LockService.Recipes.Preview.Transactions;
 
@@ -17,8 +16,7 @@ internal sealed class LeasePlanner(
     MemberLeaseTerminator members,
     LeaseStore leaseStore,
     LeaseReader leaseReader,
-    StoreClient store,
-    BatchedReads reads,
+    ZnodeStore store,
     CoordinationOptions options
 )
 {
@@ -60,6 +58,6 @@ internal sealed class LeasePlanner(
 
     internal void AddLock(ParticipantMap participants, string name) =>
         participants.GetOrAdd(ParticipantKind.Lock, name, () =>
-            new LockParticipant(leaseStore, leaseReader, store, reads, leaseStore.Of(LeaseKind.Lock)[name])
+            new LockParticipant(leaseStore, leaseReader, store, leaseStore.Of(LeaseKind.Lock)[name])
         );
 }

@@ -15,6 +15,8 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace LockService.Recipes.Hosting;
 
+#pragma warning disable RS0030 // This class starts and stops the components behind ZnodeStore.
+
 /// <summary>Starts and stops the components of one instance, in the order in which they are listed here.</summary>
 /// <remarks>
 /// The container constructs the components in any order, so a constructor must not start a loop or register a sweep. Give the component a

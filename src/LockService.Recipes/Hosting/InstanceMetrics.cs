@@ -10,6 +10,8 @@ using LockService.Store.Telemetry;
 
 namespace LockService.Recipes.Hosting;
 
+#pragma warning disable RS0030 // This class exports the status of the servers.
+
 /// <summary>Gauges for an instance's current usage and limits. They are evaluated only when metrics are collected.</summary>
 internal sealed class InstanceMetrics(
     SessionManager sessions,

@@ -26,7 +26,7 @@ internal sealed partial class RestoredLeaseExpirer(CoordinationInstance instance
     /// <summary>How many siblings are handled concurrently, so that their writes are batched.</summary>
     private const int Concurrency = 32;
 
-    private readonly StoreClient _store = instance.Get<StoreClient>();
+    private readonly ZnodeStore _store = instance.Get<ZnodeStore>();
 
     /// <exception cref="CoordinationException">ZooKeeper is unavailable. Another call continues with the remaining leases.</exception>
     internal static async Task ExpireAsync(
@@ -38,7 +38,7 @@ internal sealed partial class RestoredLeaseExpirer(CoordinationInstance instance
     )
     {
         await using var instance = new CoordinationInstance(options with { IgnoresRestore = true }, clock, logs);
-        await instance.Get<SessionManager>().WaitForClientAsync(cancellationToken);
+        await instance.Get<ZnodeStore>().WaitForSessionAsync(cancellationToken);
         await new RestoredLeaseExpirer(instance, restoredAtZxid, logs.CreateLogger<RestoredLeaseExpirer>()).ExpireAllAsync(
             options.Root,
             cancellationToken
@@ -54,7 +54,7 @@ internal sealed partial class RestoredLeaseExpirer(CoordinationInstance instance
         }
 
         string backlogs = QueueTree.Backlogs(root);
-        foreach (string queue in await _store.GetNamesAsync(backlogs, cancellationToken))
+        foreach (string queue in await _store.ScanNamesAsync(backlogs, cancellationToken))
         {
             await ExpireBelowAsync($"{backlogs}/{queue}/deliveries", depth: 2, instance.Get<DeliveryExpiryHandler>(), cancellationToken);
         }
@@ -71,7 +71,7 @@ internal sealed partial class RestoredLeaseExpirer(CoordinationInstance instance
                 return;
             }
 
-            foreach (string[] names in (await _store.GetNamesAsync(path, cancellationToken)).Chunk(Concurrency))
+            foreach (string[] names in (await _store.ScanNamesAsync(path, cancellationToken)).Chunk(Concurrency))
             {
                 await Task.WhenAll(names.Select(name => ExpireBelowAsync($"{path}/{name}", depth - 1, handler, cancellationToken)));
             }
@@ -86,8 +86,8 @@ internal sealed partial class RestoredLeaseExpirer(CoordinationInstance instance
 
     private async Task ExpireIfLeaseAsync(string path, IExpiryHandler handler, CancellationToken cancellationToken)
     {
-        (ZooKeeperClient client, NodeData? node) = await _store.RunWithRetriesAsync(
-            async (session, token) => (session, await session.GetDataAsync(path, token)),
+        (StoreSession session, NodeData? node) = await _store.InSessionAsync(
+            async (session, token) => (session, await session.Direct.GetDataAsync(path, Freshness.Session, token)),
             cancellationToken
         );
         string name = LeaseResource.NameOf(path);
@@ -108,7 +108,7 @@ internal sealed partial class RestoredLeaseExpirer(CoordinationInstance instance
 
         if (handler.ReadTtl(node) is not null)
         {
-            await handler.ExpireAsync(client, path, node, cancellationToken);
+            await handler.ExpireAsync(session, path, node, cancellationToken);
         }
     }
 

@@ -14,13 +14,8 @@ namespace LockService.Recipes.Locks;
 /// Reads a lock's state as part of a read-only transaction. It never adds to a write: a transaction that writes can be conditional on a
 /// lease, but not on a lock.
 /// </summary>
-internal sealed class LockParticipant(
-    LeaseStore leaseStore,
-    LeaseReader leaseReader,
-    StoreClient store,
-    BatchedReads reads,
-    LeaseResource resource
-) : TransactionParticipant(resource.Path)
+internal sealed class LockParticipant(LeaseStore leaseStore, LeaseReader leaseReader, ZnodeStore store, LeaseResource resource)
+    : TransactionParticipant(resource.Path)
 {
     internal override IReadOnlyList<string> Nodes => [Resource];
 
@@ -38,15 +33,12 @@ internal sealed class LockParticipant(
 
     internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
     {
-        LeaseDocument document = await store.RunWithRetriesAsync(
-            (client, token) => leaseStore.Of(resource.Kind).LoadAsync(client, resource.Name, nodes[0], token),
+        LeaseDocument document = await store.InSessionAsync(
+            (session, token) => leaseStore.Of(resource.Kind).LoadAsync(session, resource.Name, nodes[0], token),
             deadline
         );
         State = await leaseReader.DescribeAsync(resource, document, withWaiters: true, CancellationToken.None);
-        NodeData?[] after = await store.RunWithRetriesAsync(
-            (client, token) => reads.GetDataAsync(client, Nodes, latest: true, token),
-            deadline
-        );
+        NodeData?[] after = await store.GetDataAsync(Nodes, Freshness.Latest, deadline);
         IsInSnapshot = nodes[0]?.Stat.ModifiedZxid == after[0]?.Stat.ModifiedZxid;
     }
 

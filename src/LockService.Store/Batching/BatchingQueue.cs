@@ -29,7 +29,7 @@ internal abstract class BatchingQueue<T>(BackgroundWork background, long capacit
     private long _taken;
     private long _size;
     private bool _running;
-    private TaskCompletionSource? _urgent;
+    private TaskCompletionSource? _collecting;
 
     /// <summary>Whether no request is waiting or being served.</summary>
     public bool IsIdle => !Volatile.Read(ref _running);
@@ -56,9 +56,9 @@ internal abstract class BatchingQueue<T>(BackgroundWork background, long capacit
             _size += SizeOf(request);
             if (_running)
             {
-                if (IsUrgent(request))
+                if (EndsCollecting(request))
                 {
-                    _urgent?.TrySetResult();
+                    _collecting?.TrySetResult();
                 }
 
                 return;
@@ -81,7 +81,7 @@ internal abstract class BatchingQueue<T>(BackgroundWork background, long capacit
         lock (_gate)
         {
             _exclusiveRequests.Enqueue((_added, access));
-            _urgent?.TrySetResult();
+            _collecting?.TrySetResult();
             if (_running)
             {
                 return access;
@@ -104,25 +104,25 @@ internal abstract class BatchingQueue<T>(BackgroundWork background, long capacit
     protected abstract int CountFitting(IEnumerable<T> waiting);
 
     /// <summary>Whether a request ends the wait of <see cref="CollectAsync"/>. Called with the queue's lock held.</summary>
-    protected virtual bool IsUrgent(T request) => true;
+    protected virtual bool EndsCollecting(T request) => true;
 
-    /// <summary>Waits for an urgent request or the timeout, then adds the requests that have arrived to the current batch.</summary>
+    /// <summary>Waits for a request that <see cref="EndsCollecting"/> or for the timeout, and then extends the current batch.</summary>
     protected async Task CollectAsync(TimeSpan timeout, TimeProvider clock)
     {
-        var urgent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var collecting = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
         {
-            _urgent = urgent;
-            if (_exclusiveRequests.Count > 0 || _waiting.Any(IsUrgent))
+            _collecting = collecting;
+            if (_exclusiveRequests.Count > 0 || _waiting.Any(EndsCollecting))
             {
-                urgent.TrySetResult();
+                collecting.TrySetResult();
             }
         }
 
-        await urgent.Task.WaitAsync(timeout, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await collecting.Task.WaitAsync(timeout, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_gate)
         {
-            _urgent = null;
+            _collecting = null;
             TakeWaiting();
         }
     }
@@ -132,7 +132,7 @@ internal abstract class BatchingQueue<T>(BackgroundWork background, long capacit
     {
         lock (_gate)
         {
-            _urgent?.TrySetResult();
+            _collecting?.TrySetResult();
         }
     }
 

@@ -77,7 +77,7 @@ internal sealed class SequenceZnode(string pathPrefix, CoordinationOptions optio
     /// <summary>Reads the number of the last applied attempt, and the znode's stat. Each is null if it does not exist.</summary>
     internal async Task<(long? Number, Stat? Stat)> ReadAsync(ZooKeeperClient client, CancellationToken cancellationToken)
     {
-        NodeData? node = await StoreClient.GetLatestAsync(client, Path, cancellationToken);
+        NodeData? node = await new DirectReads(client).GetDataAsync(Path, Freshness.Latest, cancellationToken);
         if (node is null || !long.TryParse(node.Data.Span, NumberStyles.None, CultureInfo.InvariantCulture, out long number))
         {
             return (null, node?.Stat);

@@ -49,7 +49,7 @@ internal class ChildlessDocumentPolicy<T>(QuotaClass updateClass) : IDocumentPol
 
     public T ApplyZxid(T content, long zxid) => content;
 
-    public bool IsUrgent(T content) => false;
+    public bool RequestsTurnEarly(T content) => false;
 
     public bool IsAboutToChange(string path, T content) => false;
 

@@ -243,7 +243,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
 
         if (HasLostRace(conflict))
         {
-            turn.OnConflict(format.Policy.IsUrgent(proposal.After));
+            turn.OnConflict(format.Policy.RequestsTurnEarly(proposal.After));
         }
 
         await RemoveCauseAsync(conflict, proposal, deadline);
@@ -413,7 +413,7 @@ internal sealed class DocumentWriter<T, TOutcome>(
         }
     }
 
-    protected override bool IsUrgent(DocumentChange<T> change) => !change.MayBeDelayed;
+    protected override bool EndsCollecting(DocumentChange<T> change) => !change.MayBeDelayed;
 
     /// <summary>
     /// Removes and returns the cached state. The caller puts the new state back with <see cref="Cache"/> after its write; if it fails to,

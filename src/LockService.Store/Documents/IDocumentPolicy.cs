@@ -27,7 +27,7 @@ internal interface IDocumentPolicy<T>
     /// Whether the write of this content is latency-sensitive. If so, the writer requests a turn (see <see cref="Turns.TurnTaking"/>) after
     /// its first conflict already.
     /// </summary>
-    bool IsUrgent(T content);
+    bool RequestsTurnEarly(T content);
 
     /// <summary>
     /// Whether this instance expects to write the document again soon, for example to release a lease. If so, a change that may be delayed

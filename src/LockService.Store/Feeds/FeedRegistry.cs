@@ -1,8 +1,6 @@
 using LockService.Store.Background;
 using LockService.Store.Instances;
-using LockService.Store.Reads;
 using LockService.Store.Requests;
-using LockService.Store.Sessions;
 
 namespace LockService.Store.Feeds;
 
@@ -15,8 +13,7 @@ namespace LockService.Store.Feeds;
 /// ZooKeeper watch. Thread-safe.
 /// </remarks>
 internal sealed class FeedRegistry<TEvent>(
-    SessionManager sessions,
-    BatchedReads reads,
+    ZnodeStore store,
     InstanceLifetime lifetime,
     CoordinationOptions options,
     TimeProvider clock,
@@ -147,7 +144,7 @@ internal sealed class FeedRegistry<TEvent>(
             {
                 entry = new Entry(newFeed());
                 _entries.Add(directory, entry);
-                entry.Feed.Start(sessions, reads, options.StoreDeadline, background);
+                entry.Feed.Start(store, options.StoreDeadline, background);
             }
 
             entry.Listeners++;

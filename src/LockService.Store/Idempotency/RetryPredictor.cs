@@ -15,7 +15,7 @@ internal sealed class RetryPredictor(TimeProvider clock)
     /// <summary>The hash codes of recent keys. A new key overwrites the key that has the same slot.</summary>
     private readonly int[] _recentKeys = new int[8_192];
 
-    private readonly ContendedResources _replayingAccounts = new(clock);
+    private readonly RecentConflicts _replayingAccounts = new(clock);
 
     private static string Account => RequestContext.Current.AccountId ?? "";
 

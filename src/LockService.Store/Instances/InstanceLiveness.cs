@@ -112,7 +112,7 @@ internal sealed class InstanceLiveness(StoreClient store, BatchedReads reads, Ba
 
     private async Task<IReadOnlySet<string>> ListAliveAsync(ZooKeeperClient client, CancellationToken cancellationToken)
     {
-        DirectoryListing? listing = await reads.ListAsync(client, _parent, latest: true, cancellationToken);
+        DirectoryListing? listing = await reads.ListAsync(client, _parent, Freshness.Latest, cancellationToken);
         return (listing?.Names ?? []).ToHashSet();
     }
 }

@@ -126,7 +126,7 @@ internal sealed partial class PageReader(BatchedReads reads, TimeProvider clock,
             NodeData?[] read = await reads.GetDataAsync(
                 cached.Session!,
                 isRetry ? [.. paths, path] : paths,
-                latest: isRetry,
+                isRetry ? Freshness.Latest : Freshness.Session,
                 cancellationToken
             );
             foreach ((PageName name, NodeData? page) in names.Zip(read).Where(pair => pair.Second is not null))

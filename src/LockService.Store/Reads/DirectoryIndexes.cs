@@ -41,7 +41,7 @@ internal sealed class DirectoryIndexes(
             return page.NamesIn(index.Names);
         }
 
-        IReadOnlyList<string> nodes = await reads.GetNamesAsync(client, directory, cancellationToken);
+        IReadOnlyList<string> nodes = await reads.GetNamesAsync(client, directory, Freshness.Latest, cancellationToken);
         return page.NamesOf(nodes);
     }
 
@@ -51,7 +51,7 @@ internal sealed class DirectoryIndexes(
     /// <exception cref="ZooKeeperException">A read failed. Retrying is up to the caller.</exception>
     internal async Task<DirectoryIndex?> FindAsync(ZooKeeperClient client, string directory, CancellationToken cancellationToken)
     {
-        NodeData? parent = (await reads.GetDataAsync(client, [directory], latest: true, cancellationToken))[0];
+        NodeData? parent = (await reads.GetDataAsync(client, [directory], Freshness.Latest, cancellationToken))[0];
         if (parent is null || parent.Stat.ChildCount <= options.MaxSmallDirectory)
         {
             return null;

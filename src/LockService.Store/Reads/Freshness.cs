@@ -22,13 +22,11 @@ internal enum Freshness
 /// <summary>Sends the request that gives later reads their <see cref="Freshness"/>.</summary>
 internal static class ReadBarrier
 {
-    /// <summary>The freshness of a read that must see all earlier writes, unless its request has opted out.</summary>
-    internal static Freshness Latest => ReadConsistency.AllowsStale ? Freshness.Leader : Freshness.Quorum;
-
-    /// <summary>Makes the session's later reads see every write that was acknowledged before this call.</summary>
-    /// <inheritdoc cref="CatchUpAsync(ZooKeeperClient, Freshness, CancellationToken)" path="/remarks"/>
-    internal static Task CatchUpAsync(this ZooKeeperClient client, CancellationToken cancellationToken) =>
-        client.CatchUpAsync(Latest, cancellationToken);
+    extension(Freshness)
+    {
+        /// <summary>The freshness of a read that must see all earlier writes, unless its request has opted out.</summary>
+        internal static Freshness Latest => ReadConsistency.AllowsStale ? Freshness.Leader : Freshness.Quorum;
+    }
 
     /// <summary>Gives the session's later reads the given freshness.</summary>
     /// <remarks>

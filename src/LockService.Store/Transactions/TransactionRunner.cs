@@ -21,13 +21,7 @@ namespace LockService.Store.Transactions;
 /// to one transaction at a time.
 /// </para>
 /// </remarks>
-internal sealed class TransactionRunner(
-    StoreClient store,
-    BatchedReads reads,
-    CommitPipelines pipelines,
-    TurnTaking turns,
-    TimeProvider clock
-)
+internal sealed class TransactionRunner(ZnodeStore store, TurnTaking turns, TimeProvider clock)
 {
     private const int ConflictsBeforeBackoff = 4;
 
@@ -114,7 +108,7 @@ internal sealed class TransactionRunner(
         bool mayBackOff = turnResources.Length == 0 && Array.TrueForAll(participants, participant => participant.MayBackOff);
         string[] paths = [.. participants.SelectMany(participant => participant.Nodes)];
         using Turn turn = turns.Begin(turnResources);
-        ZooKeeperClient session = pipelines.Session;
+        ZooKeeperClient session = store.Session;
         IReadOnlyList<NodeData?>? reread = null;
         int conflicts = 0;
         for (bool isFirst = true; !deadline.HasPassed(clock); isFirst = false)
@@ -128,7 +122,7 @@ internal sealed class TransactionRunner(
 
             if (!isCached)
             {
-                session = pipelines.Session;
+                session = store.Session;
                 NodeData?[] nodes = await ReadAsync(paths, participants.Sum(participant => participant.ExpectedBytes), deadline);
                 await LoadAsync(participants, nodes, deadline);
             }
@@ -150,7 +144,7 @@ internal sealed class TransactionRunner(
             addOperations(write, outcome);
             Invariant.Check(write.Operations.Count > 0, "A decision to write must add at least one operation.");
             turn.AddEndTo(write);
-            CommitResult result = await pipelines.CommitAsync(write, deadline, cancellationToken);
+            CommitResult result = await store.CommitAsync(write, deadline, cancellationToken);
             if (result.Committed)
             {
                 turn.OnCommitted();
@@ -261,7 +255,7 @@ internal sealed class TransactionRunner(
     private Task<NodeData?[]> ReadAsync(string[] paths, int expectedBytes, Deadline deadline)
     {
         int bytesEach = expectedBytes / Math.Max(1, paths.Length);
-        return store.RunWithRetriesAsync((client, token) => reads.GetDataAsync(client, paths, latest: true, token, bytesEach), deadline);
+        return store.InSessionAsync((session, token) => session.GetDataAsync(paths, Freshness.Latest, token, bytesEach), deadline);
     }
 
     /// <summary>

@@ -87,10 +87,10 @@ internal sealed class Turn(TurnTaking turns, string[] resources, TimeProvider cl
     }
 
     /// <summary>Records a version conflict.</summary>
-    /// <param name="isUrgent">If true, the next attempt requests a turn even if this is the first conflict.</param>
-    internal void OnConflict(bool isUrgent = false)
+    /// <param name="requestsTurnEarly">If true, the next attempt requests a turn even if this is the first conflict.</param>
+    internal void OnConflict(bool requestsTurnEarly = false)
     {
-        if (isUrgent)
+        if (requestsTurnEarly)
         {
             _conflicts += ConflictsBeforeRequest;
         }

@@ -221,8 +221,8 @@ public abstract class QueueExactlyOnceTests(ZooKeeperFixture zookeeper, LossRunn
                 Assert.Equal(s_settings, TailRecord.Parse(tail.Data).Settings);
                 break;
             case Change.KeyedPause:
-                Assert.Equal(times, (await instance.Direct.ExistsAsync(tree.PauseVersion))!.Value.Version);
-                Assert.Equal(times, TailRecord.Parse((await instance.Direct.GetDataAsync(tree.Tail))!.Data).PauseVersion);
+                Assert.Equal(times, (await instance.Direct.ExistsAsync(tree.DeliveryRulesVersion))!.Value.Version);
+                Assert.Equal(times, TailRecord.Parse((await instance.Direct.GetDataAsync(tree.Tail))!.Data).DeliveryRulesVersion);
                 break;
             case Change.Purge or Change.KeyedPurge:
                 Assert.Empty(await instance.Queue.PathsAsync(QueueFolder.Messages));

@@ -13,13 +13,13 @@ public sealed class QueueThroughputTests
     private static readonly TimeSpan s_roundTrip = TimeSpan.FromMilliseconds(45);
 
     [Theory]
-    [InlineData(1, 64, 1, 0, 15, 0.5)]
-    [InlineData(2, 64, 1, 0, 9, 1.3)]
-    [InlineData(3, 64, 1, 0, 8, 1.7)]
-    [InlineData(1, 64, 1, 500, 11, 1)]
-    [InlineData(2, 64, 1, 500, 6, 2.2)]
-    [InlineData(1, 8, 90, 0, 180, 0.04)]
-    [InlineData(2, 8, 90, 0, 70, 0.08)]
+    [InlineData(1, 64, 1, 0, 14, 0.6)]
+    [InlineData(2, 64, 1, 0, 7.5, 1.7)]
+    [InlineData(3, 64, 1, 0, 7.5, 2)]
+    [InlineData(1, 64, 1, 500, 10, 1.1)]
+    [InlineData(2, 64, 1, 500, 5, 2.5)]
+    [InlineData(1, 8, 90, 0, 150, 0.05)]
+    [InlineData(2, 8, 90, 0, 68, 0.1)]
     public Task Consumers_of_one_queue_get_many_messages_for_each_round_trip(
         int instances,
         int consumers,

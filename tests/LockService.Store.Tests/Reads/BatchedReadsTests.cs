@@ -37,9 +37,9 @@ public sealed class BatchedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         Task<DirectoryListing?[]> first = OccupyQueuesAsync();
         Task<DirectoryListing?>[] others =
         [
-            .. Enumerable.Range(0, 50).Select(i => _reads.ListAsync(_client, i % 2 == 0 ? "/a" : "/none", latest: true, default)),
+            .. Enumerable.Range(0, 50).Select(i => _reads.ListAsync(_client, i % 2 == 0 ? "/a" : "/none", Freshness.Latest, default)),
         ];
-        Task<NodeData?[]> data = _reads.GetDataAsync(_client, ["/a/one", "/a/none"], latest: false, default);
+        Task<NodeData?[]> data = _reads.GetDataAsync(_client, ["/a/one", "/a/none"], Freshness.Session, default);
         _proxy.Resume();
 
         Assert.All(await first, listing => Assert.Equal(["one"], listing!.Names));
@@ -55,7 +55,10 @@ public sealed class BatchedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     public async Task Reads_beyond_the_batch_size_are_split_into_further_requests()
     {
         _proxy.Stall(ProxyDirections.ToClient);
-        Task<DirectoryListing?>[] all = [.. Enumerable.Range(0, 301).Select(_ => _reads.ListAsync(_client, "/a", latest: false, default))];
+        Task<DirectoryListing?>[] all =
+        [
+            .. Enumerable.Range(0, 301).Select(_ => _reads.ListAsync(_client, "/a", Freshness.Session, default)),
+        ];
         _proxy.Resume();
 
         Assert.All(await Task.WhenAll(all), listing => Assert.Single(listing!.Names));
@@ -73,7 +76,7 @@ public sealed class BatchedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         [
             .. Enumerable
                 .Range(0, 16)
-                .Select(i => _reads.GetDataAsync(_client, [areIdentical ? "/a" : $"/{i}"], latest: true, default, half)),
+                .Select(i => _reads.GetDataAsync(_client, [areIdentical ? "/a" : $"/{i}"], Freshness.Latest, default, half)),
         ];
         _proxy.Resume();
 
@@ -120,7 +123,10 @@ public sealed class BatchedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     public async Task Readers_of_one_large_znode_do_not_ask_for_its_size(int readers)
     {
         _proxy.Stall(ProxyDirections.ToClient);
-        Task[] all = [.. Enumerable.Range(0, readers).Select(_ => _reads.GetDataAsync(_client, ["/a"], latest: true, default, 256 * 1024))];
+        Task[] all =
+        [
+            .. Enumerable.Range(0, readers).Select(_ => _reads.GetDataAsync(_client, ["/a"], Freshness.Latest, default, 256 * 1024)),
+        ];
         _proxy.Resume();
 
         await Task.WhenAll(all);
@@ -130,7 +136,13 @@ public sealed class BatchedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     [Fact]
     public async Task Read_that_exceeds_the_reply_limit_stays_one_request()
     {
-        NodeData?[] nodes = await _reads.GetDataAsync(_client, ["/a", "/a/one"], latest: false, default, BatchedReads.LargestReplyBytes);
+        NodeData?[] nodes = await _reads.GetDataAsync(
+            _client,
+            ["/a", "/a/one"],
+            Freshness.Session,
+            default,
+            BatchedReads.LargestReplyBytes
+        );
 
         Assert.All(nodes, Assert.NotNull);
         Assert.Single(_proxy.Requests, request => request.Kind == RequestKind.MultiRead);
@@ -139,8 +151,8 @@ public sealed class BatchedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     [Fact]
     public async Task Empty_read_sends_no_request()
     {
-        Assert.Empty(await _reads.ListAsync(_client, [], latest: true, default));
-        Assert.Empty(await _reads.GetDataAsync(_client, [], latest: true, default));
+        Assert.Empty(await _reads.ListAsync(_client, [], Freshness.Latest, default));
+        Assert.Empty(await _reads.GetDataAsync(_client, [], Freshness.Latest, default));
         Assert.DoesNotContain(_proxy.Requests, request => request.Kind is RequestKind.MultiRead or RequestKind.Sync);
     }
 
@@ -150,8 +162,8 @@ public sealed class BatchedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         using var leave = new CancellationTokenSource();
         _proxy.Stall(ProxyDirections.ToClient);
         Task ahead = OccupyQueuesAsync();
-        Task<DirectoryListing?> leaving = _reads.ListAsync(_client, "/a", latest: false, leave.Token);
-        Task<DirectoryListing?> staying = _reads.ListAsync(_client, "/a", latest: false, default);
+        Task<DirectoryListing?> leaving = _reads.ListAsync(_client, "/a", Freshness.Session, leave.Token);
+        Task<DirectoryListing?> staying = _reads.ListAsync(_client, "/a", Freshness.Session, default);
         await leave.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leaving);
@@ -168,10 +180,10 @@ public sealed class BatchedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     {
         Task struck = _proxy.DropNextReply(kind);
 
-        await Assert.ThrowsAsync<ConnectionLossException>(() => _reads.ListAsync(_client, "/a", latest: true, default));
+        await Assert.ThrowsAsync<ConnectionLossException>(() => _reads.ListAsync(_client, "/a", Freshness.Latest, default));
 
         await struck;
-        Assert.Single((await ListAgainAsync(latest: true))!.Names);
+        Assert.Single((await ListAgainAsync(Freshness.Latest))!.Names);
     }
 
     [Fact]
@@ -179,20 +191,20 @@ public sealed class BatchedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     {
         await zooKeeper.Server.KillSessionAsync(_client);
 
-        await Assert.ThrowsAsync<SessionEndedException>(() => ListAgainAsync(latest: false));
+        await Assert.ThrowsAsync<SessionEndedException>(() => ListAgainAsync(Freshness.Session));
     }
 
     private Task<DirectoryListing?[]> OccupyQueuesAsync() =>
-        Task.WhenAll(Enumerable.Range(0, BatchRouter.Batchers).Select(_ => _reads.ListAsync(_client, "/a", latest: false, default)));
+        Task.WhenAll(Enumerable.Range(0, BatchRouter.Batchers).Select(_ => _reads.ListAsync(_client, "/a", Freshness.Session, default)));
 
     /// <summary>Retries a read across reconnects until it succeeds.</summary>
-    private async Task<DirectoryListing?> ListAgainAsync(bool latest)
+    private async Task<DirectoryListing?> ListAgainAsync(Freshness freshness)
     {
         while (true)
         {
             try
             {
-                return await _reads.ListAsync(_client, "/a", latest, default);
+                return await _reads.ListAsync(_client, "/a", freshness, default);
             }
             catch (ConnectionLossException)
             {

@@ -96,7 +96,7 @@ public sealed class LinearizableReadTests
 
             long batches = await TransactionsOfAsync(cluster, () =>
                 Task.WhenAll(
-                    Enumerable.Range(0, 128).Select(_ => instance.Get<BatchedReads>().GetDataAsync(client, pair, latest: true, default))
+                    Enumerable.Range(0, 128).Select(_ => instance.Get<BatchedReads>().GetDataAsync(client, pair, Freshness.Latest, default))
                 )
             );
 

@@ -12,12 +12,6 @@ public abstract class ZooKeeperNetExTests(ZooKeeperFixture zookeeper, ITestOutpu
 {
     private const int OperationsInSequence = 150;
 
-    /// <summary>
-    /// On Linux, the package may drop a healthy connection when data arrives in several segments (shayhatsor/zookeeper#45), often several
-    /// times in a row. Its sequence then starts again. Results that differ fail in any attempt.
-    /// </summary>
-    private const int MaxAttempts = 30;
-
     private readonly HashSet<ErrorCode> _errors = [];
     private readonly HashSet<WatchEventType> _events = [];
 
@@ -27,7 +21,10 @@ public abstract class ZooKeeperNetExTests(ZooKeeperFixture zookeeper, ITestOutpu
         var random = new Random(Seeds.Draw(output.WriteLine, usual: 1));
         for (int i = 0; i < sequences; i++)
         {
-            await CompareWithRepeatsAsync([.. Enumerable.Range(0, OperationsInSequence).Select(_ => Operation.Draw(random))]);
+            await CompareWithRepeatsAsync(
+                [.. Enumerable.Range(0, OperationsInSequence).Select(_ => Operation.Draw(random))],
+                maxAttempts: 2
+            );
         }
 
         // Two clients that never reached these cases would also agree.
@@ -57,13 +54,20 @@ public abstract class ZooKeeperNetExTests(ZooKeeperFixture zookeeper, ITestOutpu
         var create = new Operation.Create("/a", data, CreateMode.Persistent);
         var read = new Operation.Read("/a", ReadKind.Data, Watches: false);
 
-        await CompareWithRepeatsAsync([create, read]);
-        await CompareWithRepeatsAsync([new Operation.Multi([create, new Operation.SetData("/a", data[1..], Version: 0)]), read]);
+        await CompareWithRepeatsAsync([create, read], maxAttempts: 30);
+        await CompareWithRepeatsAsync(
+            [new Operation.Multi([create, new Operation.SetData("/a", data[1..], Version: 0)]), read],
+            maxAttempts: 30
+        );
 
         Assert.Equal([ErrorCode.Ok], _errors);
     }
 
-    private async Task CompareWithRepeatsAsync(Operation[] operations)
+    /// <summary>
+    /// On Linux, the package may drop a healthy connection when data arrives in several segments (shayhatsor/zookeeper#45). Its sequence then
+    /// starts again. Many attempts would hide drops by our own embedded server. Results that differ fail in any attempt.
+    /// </summary>
+    private async Task CompareWithRepeatsAsync(Operation[] operations, int maxAttempts)
     {
         for (int attempt = 1; ; attempt++)
         {
@@ -72,7 +76,7 @@ public abstract class ZooKeeperNetExTests(ZooKeeperFixture zookeeper, ITestOutpu
                 await CompareAsync(operations);
                 return;
             }
-            catch (KeeperException.ConnectionLossException) when (attempt < MaxAttempts)
+            catch (KeeperException.ConnectionLossException) when (attempt < maxAttempts)
             {
                 output.WriteLine($"ZooKeeperNetEx dropped its connection in attempt {attempt}.");
             }

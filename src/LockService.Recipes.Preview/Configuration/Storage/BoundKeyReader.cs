@@ -8,10 +8,10 @@ using LockService.ZooKeeper;
 namespace LockService.Recipes.Preview.Configuration.Storage;
 
 /// <summary>Finds the configuration keys that must be deleted together with a lease.</summary>
-internal sealed class BoundKeyReader(ConfigBodies bodies, BatchedReads reads, CoordinationOptions options) : IBindingReader
+internal sealed class BoundKeyReader(ConfigBodies bodies, CoordinationOptions options) : IBindingReader
 {
     public async Task<IEnumerable<Binding>> ReadAsync(
-        ZooKeeperClient client,
+        StoreSession session,
         string lease,
         IReadOnlyList<string> children,
         CancellationToken cancellationToken
@@ -21,10 +21,9 @@ internal sealed class BoundKeyReader(ConfigBodies bodies, BatchedReads reads, Co
         foreach (string[] names in children.Chunk(2 * LeaseBindings.MaxKeys))
         {
             string[] paths = [.. names.Select(name => $"{options.Root}/{ConfigFormat.Instance.Name}/{name}")];
-            NodeData?[] nodes = await reads.GetDataAsync(
-                client,
+            NodeData?[] nodes = await session.GetDataAsync(
                 paths,
-                latest: false,
+                Freshness.Session,
                 cancellationToken,
                 ConfigFormat.Instance.ExpectedBytes
             );

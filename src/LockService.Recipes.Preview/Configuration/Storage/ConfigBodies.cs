@@ -13,7 +13,7 @@ namespace LockService.Recipes.Preview.Configuration.Storage;
 /// <remarks>
 /// <code>&lt;root&gt;/bodies/&lt;random&gt;   persistent; data = the body</code><paramref name="maxBytes"/> bounds the cache.
 /// </remarks>
-internal sealed class ConfigBodies(StoreClient store, BatchedReads reads, CoordinationOptions options, long maxBytes = 32 * 1024 * 1024)
+internal sealed class ConfigBodies(ZnodeStore store, CoordinationOptions options, long maxBytes = 32 * 1024 * 1024)
 {
     /// <summary>
     /// The estimated bytes of a cache entry apart from its body. If only bodies counted towards the size limit, the cache could hold
@@ -33,8 +33,7 @@ internal sealed class ConfigBodies(StoreClient store, BatchedReads reads, Coordi
     internal static string NewName() => RandomSource.Hex(32);
 
     /// <summary>Creates the parent znode of all bodies if it is missing.</summary>
-    internal Task<bool> EnsureParentAsync(ZooKeeperClient client, CancellationToken cancellationToken) =>
-        ZnodeCreator.EnsureAsync(client, _path, default, cancellationToken);
+    internal Task EnsureParentAsync(Deadline deadline) => store.EnsureDirectoryAsync(_path, deadline);
 
     internal void AddCreation(AtomicWrite write, string name, ReadOnlyMemory<byte> body) =>
         write.Create(PathOf(name), body, CreateMode.Persistent);
@@ -103,18 +102,17 @@ internal sealed class ConfigBodies(StoreClient store, BatchedReads reads, Coordi
     private async Task<ReadOnlyMemory<byte>?> ReadAsync(string name, int bytes)
     {
         string path = PathOf(name);
-        NodeData? body = await store.RunWithRetriesAsync(
-            async (client, token) =>
+        NodeData? body = await store.InSessionAsync(
+            async (session, token) =>
             {
-                NodeData? found = (await reads.GetDataAsync(client, [path], latest: false, token, bytes))[0];
+                NodeData? found = (await session.GetDataAsync([path], Freshness.Session, token, bytes))[0];
                 if (found is not null)
                 {
                     return found;
                 }
 
-                return (await reads.GetDataAsync(client, [path], latest: true, token, bytes))[0];
-            },
-            CancellationToken.None
+                return (await session.GetDataAsync([path], Freshness.Latest, token, bytes))[0];
+            }
         );
         if (body is null)
         {

@@ -16,7 +16,7 @@ namespace LockService.Recipes.Preview.Configuration.Storage;
 internal sealed class ConfigParticipant(
     DocumentParticipant<ConfigKey?, StoredVersion> key,
     ConfigBodies bodies,
-    StoreClient store,
+    ZnodeStore store,
     TimeProvider clock
 ) : TransactionParticipant(key.Resource)
 {
@@ -150,7 +150,10 @@ internal sealed class ConfigParticipant(
         NodeData? binding = null;
         if (_before?.Newest.BoundTo is { } holder)
         {
-            binding = await store.RunWithRetriesAsync((client, token) => client.GetDataAsync(BindingOf(holder), token), deadline);
+            binding = await store.InSessionAsync(
+                (session, token) => session.Direct.GetDataAsync(BindingOf(holder), Freshness.Session, token),
+                deadline
+            );
         }
 
         _isBound = binding is not null;
@@ -203,6 +206,6 @@ internal sealed class ConfigParticipant(
     internal override async Task RecoverAsync(AtomicWrite write, CommitResult rejection, Deadline deadline)
     {
         await key.RecoverAsync(write, rejection, deadline);
-        await store.RunWithRetriesAsync(bodies.EnsureParentAsync, deadline);
+        await bodies.EnsureParentAsync(deadline);
     }
 }

@@ -4,7 +4,6 @@ using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Leases.Tracking;
 using LockService.Store;
 using LockService.Store.Reads;
-using LockService.Store.Sessions;
 using LockService.Store.Sweeping;
 using LockService.ZooKeeper;
 
@@ -23,8 +22,7 @@ internal sealed class BlockedTimeTracker(
     LeaseStore leaseStore,
     WaiterMailboxes mailboxes,
     LeaseMetrics metrics,
-    SessionManager sessions,
-    StoreClient store,
+    ZnodeStore store,
     CoordinationOptions options,
     TimeProvider clock
 )
@@ -61,7 +59,10 @@ internal sealed class BlockedTimeTracker(
     /// <summary>Reads the holders that have kept clients out and still have their leases, the longest first.</summary>
     internal async Task<IReadOnlyList<BlockingHolder>> ReadAsync(CancellationToken cancellationToken)
     {
-        NodeData? stored = await store.RunWithRetriesAsync((client, token) => client.GetDataAsync(_path, token), cancellationToken);
+        NodeData? stored = await store.InSessionAsync(
+            (session, token) => session.Direct.GetDataAsync(_path, Freshness.Session, token),
+            cancellationToken
+        );
         Finding[] found = await MergeAsync(Parse(stored), cancellationToken);
         return [.. found.Select(Describe).OrderByDescending(holder => holder.Blocking)];
     }
@@ -96,7 +97,10 @@ internal sealed class BlockedTimeTracker(
 
     private async Task<Finding[]> SaveAsync(IEnumerable<BlockedPeriod> noted, CancellationToken cancellationToken)
     {
-        NodeData? stored = await store.RunWithRetriesAsync((client, token) => client.GetDataAsync(_path, token), cancellationToken);
+        NodeData? stored = await store.InSessionAsync(
+            (session, token) => session.Direct.GetDataAsync(_path, Freshness.Session, token),
+            cancellationToken
+        );
         BlockedPeriod[] before = Parse(stored);
         Finding[] found = await MergeAsync([.. before, .. noted], cancellationToken);
         BlockedPeriod[] after = [.. found.Select(finding => finding.Period)];
@@ -108,16 +112,7 @@ internal sealed class BlockedTimeTracker(
         try
         {
             byte[] data = StoredJson.Serialize(after, BlockedPeriodJson.Default.BlockedPeriodArray);
-            ZooKeeperClient session = await sessions.WaitForClientAsync(cancellationToken);
-            if (stored is null)
-            {
-                await session.CreateAsync(_path, data, cancellationToken: cancellationToken);
-            }
-            else
-            {
-                await session.SetDataAsync(_path, data, stored.Stat.Version, cancellationToken);
-            }
-
+            await store.SaveUnmeteredAsync(_path, data, stored, cancellationToken);
             return found;
         }
         catch (RequestRejectedException e) when (e.Code is ErrorCode.BadVersion or ErrorCode.NodeExists)

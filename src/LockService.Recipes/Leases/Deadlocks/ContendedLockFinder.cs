@@ -10,7 +10,7 @@ namespace LockService.Recipes.Leases.Deadlocks;
 /// Finds the locks that have waiters without reading every lock each time. A lock can only gain a waiter through a write, so after one full
 /// scan it is enough to read the locks that had waiters and those that the <see cref="DirectoryIndex"/> has seen change. Thread-safe.
 /// </summary>
-internal sealed class ContendedLockFinder(LeaseStore leaseStore, DirectoryIndexes indexes, StoreClient store) : IDisposable
+internal sealed class ContendedLockFinder(LeaseStore leaseStore, DirectoryIndexes indexes, ZnodeStore store) : IDisposable
 {
     /// <summary>The number of locks to read in one request.</summary>
     private const int ReadAtOnce = 100;
@@ -29,8 +29,8 @@ internal sealed class ContendedLockFinder(LeaseStore leaseStore, DirectoryIndexe
     /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     internal async Task<IReadOnlyList<string>> FindAsync(CancellationToken cancellationToken)
     {
-        DirectoryIndex? index = await store.RunWithRetriesAsync(
-            (client, token) => indexes.FindAsync(client, Locks.Documents.Path, token),
+        DirectoryIndex? index = await store.InSessionAsync(
+            (session, token) => indexes.FindAsync(session, Locks.Documents.Path, token),
             cancellationToken
         );
         if (index is null)
@@ -68,8 +68,8 @@ internal sealed class ContendedLockFinder(LeaseStore leaseStore, DirectoryIndexe
 
         // Sync before reading. The index learns of changes through another session, whose server may be ahead of ours. A stale read could
         // show no waiters, and the lock would then not be read again until its next change.
-        ReadBatchResult read = await store.RunWithRetriesAsync(
-            (client, token) => StoreClient.ReadLatestAsync(client, batch, token),
+        ReadBatchResult read = await store.InSessionAsync(
+            (session, token) => session.Direct.ReadAsync(batch, Freshness.Latest, token),
             cancellationToken
         );
         _candidates.ExceptWith(names.Where((_, i) => read.Error(i) != ErrorCode.Ok || !MayHaveWaiters(read.Data(i)!)));

@@ -2,7 +2,6 @@ using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Leases.Reading;
 using LockService.Store;
-using LockService.Store.Commit;
 using LockService.Store.Documents;
 using LockService.Store.Instances;
 using LockService.Store.Sweeping;
@@ -15,7 +14,7 @@ internal sealed class DocumentScanner(
     LeaseStore leaseStore,
     LeaseZnodeReader znodes,
     WaiterRecovery recovery,
-    CommitPipelines pipelines,
+    ZnodeStore store,
     InstanceLiveness liveness,
     LeaseKind kind
 ) : ILeaseScanner
@@ -40,7 +39,7 @@ internal sealed class DocumentScanner(
             {
                 if (sessions is null)
                 {
-                    sessions = await liveness.ListAliveAsync(pipelines.NewDeadline());
+                    sessions = await liveness.ListAliveAsync(store.NewDeadline());
                 }
 
                 if (document.Waiters.Any(waiter => !sessions.Contains(waiter.Session)))

@@ -3,7 +3,6 @@ using LockService.Recipes.Leases.Tracking;
 using LockService.Store;
 using LockService.Store.Commit;
 using LockService.Store.Instances;
-using LockService.Store.Reads;
 using LockService.Store.Sweeping;
 
 namespace LockService.Recipes.Leases.Expiry;
@@ -20,7 +19,7 @@ namespace LockService.Recipes.Leases.Expiry;
 /// </remarks>
 internal sealed class OrphanSweep(
     LeaseExpiryTable expiryTable,
-    StoreClient store,
+    ZnodeStore store,
     InstanceCount instanceCount,
     PeerCommitMonitor peers,
     CoordinationOptions options,
@@ -64,7 +63,7 @@ internal sealed class OrphanSweep(
 
         if (isScanDue)
         {
-            IReadOnlyList<string> nodes = await store.GetNamesAsync(_parent, cancellationToken);
+            IReadOnlyList<string> nodes = await store.ScanNamesAsync(_parent, cancellationToken);
             IEnumerable<string> chosen = _partial == 0 ? nodes : expiryTable.WithoutTrackedLeases(_parent, nodes);
             await scanner.ScanAsync(chosen, errors, cancellationToken);
             _pace.OnScanned(nodes.Count);

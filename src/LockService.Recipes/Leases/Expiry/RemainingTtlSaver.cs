@@ -2,7 +2,6 @@ using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Tracking;
 using LockService.Store;
 using LockService.Store.Reads;
-using LockService.Store.Sessions;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Expiry;
@@ -20,9 +19,7 @@ namespace LockService.Recipes.Leases.Expiry;
 /// </remarks>
 internal sealed class RemainingTtlSaver(
     LeaseExpiryTable expiryTable,
-    SessionManager sessions,
-    StoreClient store,
-    BatchedReads reads,
+    ZnodeStore store,
     CoordinationOptions options,
     TimeProvider clock,
     ExpiryCategory category,
@@ -81,10 +78,7 @@ internal sealed class RemainingTtlSaver(
 
     private async Task UpdateOnceAsync(Func<SavedLeaseTime[], SavedLeaseTime[]> choose, CancellationToken cancellationToken)
     {
-        NodeData?[] nodes = await store.RunWithRetriesAsync(
-            (client, token) => reads.GetDataAsync(client, [_path], latest: true, token),
-            cancellationToken
-        );
+        NodeData?[] nodes = await store.GetDataAsync([_path], Freshness.Latest, cancellationToken);
         NodeData? written = nodes[0];
         SavedLeaseTime[] saved = SavedLeaseTime.Parse(written);
         foreach (SavedLeaseTime noted in saved)
@@ -95,16 +89,7 @@ internal sealed class RemainingTtlSaver(
         SavedLeaseTime[] known = choose(saved);
         if (known.Length > 0 || written is { Data.Length: > 2 })
         {
-            byte[] data = Serialize(known);
-            ZooKeeperClient client = await sessions.WaitForClientAsync(cancellationToken);
-            if (written is null)
-            {
-                await client.CreateAsync(_path, data, CreateMode.Persistent, cancellationToken: cancellationToken);
-            }
-            else
-            {
-                await client.SetDataAsync(_path, data, written.Stat.Version, cancellationToken);
-            }
+            await store.SaveUnmeteredAsync(_path, Serialize(known), written, cancellationToken);
         }
     }
 

@@ -2,7 +2,7 @@ using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Leases.Termination;
 using LockService.Recipes.Leases.Tracking;
-using LockService.Store.Commit;
+using LockService.Store;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Expiry;
@@ -12,11 +12,8 @@ namespace LockService.Recipes.Leases.Expiry;
 /// <see cref="PlaceholderZnode"/> of a document that has waiters but no holder. In that case, removes the document's dead waiters and
 /// grants the next lease.
 /// </summary>
-internal sealed class ResourceExpiryHandler(
-    Func<LeaseKind, ILeaseTerminator> terminatorOf,
-    WaiterRecovery recovery,
-    CommitPipelines pipelines
-) : IExpiryHandler
+internal sealed class ResourceExpiryHandler(Func<LeaseKind, ILeaseTerminator> terminatorOf, WaiterRecovery recovery, ZnodeStore store)
+    : IExpiryHandler
 {
     public ExpiryCategory Category => ExpiryCategory.Resource;
 
@@ -26,7 +23,7 @@ internal sealed class ResourceExpiryHandler(
     /// Ends the expired lease. The deletion is conditional on the version that expired, so it does nothing if a renewal or release commits
     /// first.
     /// </summary>
-    public async Task ExpireAsync(ZooKeeperClient client, string path, NodeData node, CancellationToken cancellationToken)
+    public async Task ExpireAsync(StoreSession session, string path, NodeData node, CancellationToken cancellationToken)
     {
         var leaseId = new LeaseId(LeaseResource.At(LeaseResource.ParentOf(path)), LeaseResource.NameOf(path));
         if (PlaceholderZnode.IsTimed(leaseId.Node))
@@ -40,6 +37,6 @@ internal sealed class ResourceExpiryHandler(
             IsAtMaxHold = LeaseRecord.Parse(node.Data) is { EndsAtMaxHold: true },
             HasChildren = node.Stat.ChildCount > 0,
         };
-        await terminatorOf(leaseId.Resource.Kind).EndAsync(leaseId, removal, pipelines.NewDeadline());
+        await terminatorOf(leaseId.Resource.Kind).EndAsync(leaseId, removal, store.NewDeadline());
     }
 }

@@ -1,4 +1,4 @@
-using LockService.ZooKeeper;
+using LockService.Store;
 
 namespace LockService.Recipes.Leases.Persistence;
 
@@ -10,7 +10,7 @@ internal interface IBindingReader
 {
     /// <summary>Reads the bindings of this feature among the given children of a lease's znode.</summary>
     Task<IEnumerable<Binding>> ReadAsync(
-        ZooKeeperClient client,
+        StoreSession session,
         string lease,
         IReadOnlyList<string> children,
         CancellationToken cancellationToken

@@ -1,17 +1,11 @@
 using LockService.Store;
 using LockService.Store.Commit;
 using LockService.Store.Reads;
-using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Persistence;
 
 /// <summary>Reads <see cref="LeaseBindings"/>.</summary>
-internal sealed class LeaseBindingsReader(
-    IEnumerable<IBindingReader> readers,
-    StoreClient store,
-    BatchedReads reads,
-    CommitPipelines pipelines
-)
+internal sealed class LeaseBindingsReader(IEnumerable<IBindingReader> readers, ZnodeStore store)
 {
     /// <summary>
     /// The limit on the bytes that bound keys add to one write. The keys of one lease stay below it, even with the longest names and full
@@ -33,7 +27,7 @@ internal sealed class LeaseBindingsReader(
     internal async Task<LeaseBindings[]> ReadAsync(IReadOnlyList<string> leases, Deadline deadline)
     {
         LeaseBindings[] all = await Task.WhenAll(
-            leases.Select(lease => store.RunWithRetriesAsync((client, token) => ReadAsync(client, lease, token), deadline))
+            leases.Select(lease => store.InSessionAsync((session, token) => ReadAsync(session, lease, token), deadline))
         );
         int excess = all.Sum(bound => bound.Bytes) - MaxBytes;
         try
@@ -52,7 +46,7 @@ internal sealed class LeaseBindingsReader(
                     var write = new AtomicWrite(lease) { IsExempt = true };
                     part.AddTo(write);
                     excess -= write.Bytes;
-                    await pipelines.CommitAsync(write, deadline, CancellationToken.None);
+                    await store.CommitAsync(write, deadline);
                 }
             }
         }
@@ -67,13 +61,13 @@ internal sealed class LeaseBindingsReader(
         return all;
     }
 
-    private async Task<LeaseBindings> ReadAsync(ZooKeeperClient client, string lease, CancellationToken cancellationToken)
+    private async Task<LeaseBindings> ReadAsync(StoreSession session, string lease, CancellationToken cancellationToken)
     {
-        IReadOnlyList<string> names = await reads.GetNamesAsync(client, lease, cancellationToken);
+        IReadOnlyList<string> names = await session.GetNamesAsync(lease, Freshness.Latest, cancellationToken);
         var byPath = names.Select(name => new Binding($"{lease}/{name}")).ToDictionary(binding => binding.Path);
         foreach (IBindingReader reader in readers)
         {
-            foreach (Binding binding in await reader.ReadAsync(client, lease, names, cancellationToken))
+            foreach (Binding binding in await reader.ReadAsync(session, lease, names, cancellationToken))
             {
                 byPath[binding.Path] = binding;
             }

@@ -18,7 +18,7 @@ internal sealed class LeaseConflictResolver(
     LeaseBindingsReader bindings,
     LeaseRepair repair,
     IdempotentRequests idempotency,
-    StoreClient store,
+    ZnodeStore store,
     CoordinationOptions options
 )
 {
@@ -53,7 +53,7 @@ internal sealed class LeaseConflictResolver(
             && (folder == GrantNotices.FolderOf(options.Root) || folder == RevocationNotice.FolderOf(options.Root))
         )
         {
-            await store.RunWithRetriesAsync((client, token) => ZnodeCreator.EnsureAsync(client, folder, default, token), deadline);
+            await store.EnsureDirectoryAsync(folder, deadline);
         }
         else if (
             after.HolderRemovals.FirstOrDefault(removal => removal.Version >= 0 && removal.Node == LeaseResource.NameOf(failed))
@@ -107,8 +107,9 @@ internal sealed class LeaseConflictResolver(
         }
 
         Waiter[] arrivals = Array.FindAll(keyed, request => IsNew(request) && RecordOf(request) != failed);
-        Stat?[] records = await store.RunWithRetriesAsync(
-            (client, token) => Task.WhenAll(arrivals.Select(request => client.ExistsAsync(RecordOf(request), token))),
+        Stat?[] records = await store.InSessionAsync(
+            (session, token) =>
+                Task.WhenAll(arrivals.Select(request => session.Direct.ExistsAsync(RecordOf(request), Freshness.Session, token))),
             deadline
         );
         foreach (Waiter request in arrivals.Where((_, i) => records[i] is not null))

@@ -28,9 +28,8 @@ namespace LockService.Recipes.Leases.Persistence;
 internal sealed partial class LeaseRepair(
     LeaseExpiryTable expiryTable,
     LeaseMetrics metrics,
-    StoreClient store,
+    ZnodeStore store,
     PageReader pages,
-    CommitPipelines pipelines,
     InstanceLifetime lifetime,
     CoordinationOptions options,
     ILogger<LeaseRepair> logger
@@ -46,8 +45,8 @@ internal sealed partial class LeaseRepair(
         bool isDone = false;
         while (!isDone)
         {
-            ZooKeeperClient session = pipelines.Session;
-            if (await store.RunWithRetriesAsync((client, token) => FindAsync(client, path, token), deadline) is not { } damage)
+            StoreSession session = store.Session;
+            if (await store.InSessionAsync((session, token) => FindAsync(session, path, token), deadline) is not { } damage)
             {
                 return;
             }
@@ -74,7 +73,7 @@ internal sealed partial class LeaseRepair(
                 write.CreateReplaySafe($"{path}/{child.NewNode}", child.Record.ToBytes());
             }
 
-            CommitResult result = await pipelines.CommitAsync(write, deadline, CancellationToken.None);
+            CommitResult result = await store.CommitAsync(write, deadline);
             if (result is { Committed: false, FailedIndex: >= 0 })
             {
                 pages.OnWriteFailed(path, write.Operations[result.FailedIndex].Path);
@@ -98,17 +97,17 @@ internal sealed partial class LeaseRepair(
     }
 
     /// <returns>Null if no child is missing.</returns>
-    private async Task<Damage?> FindAsync(ZooKeeperClient client, string path, CancellationToken cancellationToken)
+    private async Task<Damage?> FindAsync(StoreSession session, string path, CancellationToken cancellationToken)
     {
-        ReadBatchResult read = await StoreClient.ReadLatestAsync(
-            client,
+        ReadBatchResult read = await session.Direct.ReadAsync(
             new ReadBatch().GetData(path).GetChildren(path).GetData(LeaseResource.ParentOf(path)),
+            Freshness.Latest,
             cancellationToken
         );
 
         // A newer state of the document would not match the listing. If it is still damaged, the next write or read starts another repair.
         (NodeData? node, LeaseDocument? document) = await pages.LoadAsync(
-            client,
+            session,
             path,
             read.Data(0),
             LeaseDocument.Parse,

@@ -46,9 +46,9 @@ internal sealed class LeaseRepository(
     /// <summary>
     /// Loads the document in a resource's znode, or a newer state of it. A missing or unreadable znode yields the empty document.
     /// </summary>
-    internal async Task<LeaseDocument> LoadAsync(ZooKeeperClient client, string name, NodeData? node, CancellationToken cancellationToken)
+    internal async Task<LeaseDocument> LoadAsync(StoreSession session, string name, NodeData? node, CancellationToken cancellationToken)
     {
-        LeaseDocument? document = await Documents.LoadAsync(client, name, node, cancellationToken);
+        LeaseDocument? document = await Documents.LoadAsync(session, name, node, cancellationToken);
         return document ?? LeaseDocument.Empty;
     }
 }

@@ -2,7 +2,6 @@ using System.Globalization;
 using LockService.Recipes.Leases.Model;
 using LockService.Store;
 using LockService.Store.Commit;
-using LockService.Store.Reads;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Persistence;
@@ -23,7 +22,7 @@ internal static class RevocationNotice
 
     /// <summary>Creates the directory if ZooKeeper has rejected a write because the directory is missing.</summary>
     internal static Task CreateFolderIfMissingAsync(
-        StoreClient store,
+        ZnodeStore store,
         string root,
         AtomicWrite write,
         CommitResult rejection,
@@ -37,6 +36,6 @@ internal static class RevocationNotice
             return Task.CompletedTask;
         }
 
-        return store.RunWithRetriesAsync((client, token) => ZnodeCreator.EnsureAsync(client, FolderOf(root), default, token), deadline);
+        return store.EnsureDirectoryAsync(FolderOf(root), deadline);
     }
 }

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using LockService.Recipes.Leases.Model;
 using LockService.Store;
 using LockService.Store.Background;
-using LockService.Store.Commit;
 using LockService.Store.Instances;
 
 namespace LockService.Recipes.Leases.Persistence;
@@ -15,7 +14,7 @@ namespace LockService.Recipes.Leases.Persistence;
 internal sealed class WaiterRecovery(
     LeaseStore leaseStore,
     InstanceLiveness liveness,
-    CommitPipelines pipelines,
+    ZnodeStore store,
     BackgroundCleanups cleanups,
     InstanceLifetime lifetime,
     BackgroundWork background,
@@ -29,7 +28,7 @@ internal sealed class WaiterRecovery(
 
     internal async Task RecoverAsync(LeaseResource resource)
     {
-        Deadline deadline = pipelines.NewDeadline();
+        Deadline deadline = store.NewDeadline();
 
         // Read the document before the live instances. In the other order, a waiter of an instance that starts in between would look dead.
         LeaseDocument seen = await leaseStore.Of(resource.Kind).ReadAsync(resource.Name, CancellationToken.None);
@@ -57,7 +56,7 @@ internal sealed class WaiterRecovery(
                 leaseStore.ChangeAndGrantAsync(
                     resource,
                     document => document.DropWaiters(waiter => waiter.Session == session),
-                    pipelines.NewDeadline()
+                    store.NewDeadline()
                 )
             );
         }

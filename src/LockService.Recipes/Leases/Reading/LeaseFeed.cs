@@ -1,6 +1,7 @@
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Leases.Tracking;
+using LockService.Store;
 using LockService.Store.Feeds;
 using LockService.ZooKeeper;
 
@@ -49,11 +50,11 @@ internal sealed class LeaseFeed<TEvent>(
 
     protected override bool IsWanted(string name) => name.Length == 0 || LeaseId.IsNodeName(name);
 
-    protected override async Task LoadDocumentAsync(ZooKeeperClient client, NodeData node, CancellationToken cancellationToken)
+    protected override async Task LoadDocumentAsync(StoreSession session, NodeData node, CancellationToken cancellationToken)
     {
         if (leaseStore.Find(resource.Kind) is { } repository)
         {
-            _loaded = await repository.LoadAsync(client, resource.Name, node, cancellationToken);
+            _loaded = await repository.LoadAsync(session, resource.Name, node, cancellationToken);
         }
         else
         {

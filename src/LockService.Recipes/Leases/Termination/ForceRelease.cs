@@ -24,9 +24,7 @@ internal sealed partial class ForceRelease(
     LeaseTerminator terminator,
     LeaseRepair repair,
     LeaseReader leaseReader,
-    StoreClient store,
-    BatchedReads reads,
-    CommitPipelines pipelines,
+    ZnodeStore store,
     ILogger<ForceRelease> logger
 )
 {
@@ -69,7 +67,7 @@ internal sealed partial class ForceRelease(
             // There was no holder. Write the record anyway, so that a retry cannot revoke the lease of a later holder.
             var write = new AtomicWrite(targets.Resource.Path);
             record.AddTo(write, "true"u8);
-            await pipelines.CommitAsync(write, deadline, CancellationToken.None);
+            await store.CommitAsync(write, deadline);
         }
 
         return true;
@@ -151,10 +149,7 @@ internal sealed partial class ForceRelease(
     internal async Task<Targets> ReadLeasesAsync(LeaseResource resource, Holder[] holders, Deadline deadline)
     {
         string[] paths = [.. holders.Select(holder => resource.ChildPath(holder.Node))];
-        NodeData?[] nodes = await store.RunWithRetriesAsync(
-            (client, token) => reads.GetDataAsync(client, paths, latest: false, token),
-            deadline
-        );
+        NodeData?[] nodes = await store.GetDataAsync(paths, Freshness.Session, deadline);
         return new Targets(
             resource,
             [.. holders.Zip(nodes, (holder, node) => new Victim(holder, node is null ? null : LeaseRecord.Parse(node.Data)))]

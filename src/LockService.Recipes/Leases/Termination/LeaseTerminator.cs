@@ -16,7 +16,7 @@ internal sealed class LeaseTerminator(
     LeaseStore leaseStore,
     LeaseBindingsReader bindings,
     NextAttemptHints hints,
-    CommitPipelines pipelines,
+    ZnodeStore store,
     InstanceLifetime lifetime
 ) : ILeaseTerminator
 {
@@ -36,7 +36,7 @@ internal sealed class LeaseTerminator(
             LeaseBindings bound = await bindings.ReadAsync(leaseId.Path, deadline);
             bound.AddTo(write);
             write.Delete(leaseId.Path, removal.Version);
-            await pipelines.CommitAsync(write, CancellationToken.None);
+            await store.CommitAsync(write);
         }
 
         return hasEnded;

@@ -1,7 +1,6 @@
 using LockService.Recipes.Leases.Model;
 using LockService.Store;
 using LockService.Store.Commit;
-using LockService.Store.Reads;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Tracking;
@@ -22,7 +21,7 @@ namespace LockService.Recipes.Leases.Tracking;
 /// clock for this is safe: a reminder changes the order in which expired leases are ended, never whether a lease has expired.
 /// </para>
 /// </remarks>
-internal sealed class ExpiryReminders(CommitPipelines pipelines, StoreClient store, CoordinationOptions options)
+internal sealed class ExpiryReminders(ZnodeStore store, CoordinationOptions options)
 {
     private const string Prefix = "overdue-";
 
@@ -42,13 +41,13 @@ internal sealed class ExpiryReminders(CommitPipelines pipelines, StoreClient sto
         string folder = GrantNotices.FolderOf(options.Root);
         string reminder = $"{folder}/{Prefix}{Uri.EscapeDataString(leasePath[options.Root.Length..])}";
         AtomicWrite write = new AtomicWrite(folder, account: null).Create(reminder, default, CreateMode.Persistent).Delete(reminder, -1);
-        Deadline deadline = pipelines.NewDeadline();
+        Deadline deadline = store.NewDeadline();
 
-        CommitResult result = await pipelines.CommitAsync(write, deadline, CancellationToken.None);
+        CommitResult result = await store.CommitAsync(write, deadline);
         if (result.Error == ErrorCode.NoNode)
         {
-            await store.RunWithRetriesAsync((client, token) => ZnodeCreator.EnsureAsync(client, folder, default, token), deadline);
-            await pipelines.CommitAsync(write, deadline, CancellationToken.None);
+            await store.EnsureDirectoryAsync(folder, deadline);
+            await store.CommitAsync(write, deadline);
         }
     }
 }

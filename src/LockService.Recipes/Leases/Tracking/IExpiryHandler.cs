@@ -1,3 +1,4 @@
+using LockService.Store;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Tracking;
@@ -14,5 +15,5 @@ internal interface IExpiryHandler
     /// Ends the lease if its znode still has the version of <paramref name="node"/>. Completes normally if the lease was renewed or has
     /// already ended.
     /// </summary>
-    Task ExpireAsync(ZooKeeperClient client, string path, NodeData node, CancellationToken cancellationToken);
+    Task ExpireAsync(StoreSession session, string path, NodeData node, CancellationToken cancellationToken);
 }

@@ -2,7 +2,6 @@ using LockService.Recipes.Leases.Model;
 using LockService.Store;
 using LockService.Store.Background;
 using LockService.Store.Reads;
-using LockService.Store.Sessions;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Tracking;
@@ -51,8 +50,7 @@ internal sealed class LeaseExpiryMonitor : IAsyncDisposable
 
     private readonly LeaseExpiryTable _table;
     private readonly Dictionary<ExpiryCategory, IExpiryHandler> _handlers;
-    private readonly SessionManager _sessions;
-    private readonly StoreClient _store;
+    private readonly ZnodeStore _store;
     private readonly ExpiryReminders _reminders;
     private readonly BackgroundWork _background;
     private readonly Alarm _alarm;
@@ -62,15 +60,13 @@ internal sealed class LeaseExpiryMonitor : IAsyncDisposable
     public LeaseExpiryMonitor(
         LeaseExpiryTable table,
         IEnumerable<IExpiryHandler> handlers,
-        SessionManager sessions,
-        StoreClient store,
+        ZnodeStore store,
         ExpiryReminders reminders,
         BackgroundWork background
     )
     {
         _table = table;
         _handlers = handlers.ToDictionary(handler => handler.Category);
-        _sessions = sessions;
         _store = store;
         _reminders = reminders;
         _background = background;
@@ -113,7 +109,7 @@ internal sealed class LeaseExpiryMonitor : IAsyncDisposable
     /// <returns>The time of the next tick; null if no lease is scheduled.</returns>
     private long? OnTick(long now)
     {
-        if (_sessions.IsReady)
+        if (_store.IsReady)
         {
             foreach (List<TrackedLease> batch in _table.TakeDue(now, MaxBatchSize))
             {
@@ -139,7 +135,10 @@ internal sealed class LeaseExpiryMonitor : IAsyncDisposable
                 batch.GetData(lease.Path);
             }
 
-            read = await _store.RunWithRetriesAsync((client, token) => client.ReadAsync(batch, token), _alarm.Stopping);
+            read = await _store.InSessionAsync(
+                (session, token) => session.Direct.ReadAsync(batch, Freshness.Session, token),
+                _alarm.Stopping
+            );
         }
         catch (Exception e)
         {
@@ -209,9 +208,9 @@ internal sealed class LeaseExpiryMonitor : IAsyncDisposable
         {
             // Do not expire a lease during an outage, because its holder may be unable to renew. The end of the outage extends the
             // lease's countdown.
-            if (_sessions.IsReady && !_alarm.Stopping.IsCancellationRequested && _table.ConfirmExpired(lease) is { } node)
+            if (_store.IsReady && !_alarm.Stopping.IsCancellationRequested && _table.ConfirmExpired(lease) is { } node)
             {
-                await _handlers[lease.Category].ExpireAsync(_sessions.Current, lease.Path, node, _alarm.Stopping);
+                await _handlers[lease.Category].ExpireAsync(_store.Session, lease.Path, node, _alarm.Stopping);
             }
 
             // If the write ended the lease, the table has already forgotten it and this call does nothing. Otherwise the next read shows

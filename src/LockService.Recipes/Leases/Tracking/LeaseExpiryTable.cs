@@ -1,7 +1,6 @@
 using LockService.Recipes.Leases.Model;
 using LockService.Store;
 using LockService.Store.Instances;
-using LockService.Store.Sessions;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Tracking;
@@ -20,7 +19,7 @@ namespace LockService.Recipes.Leases.Tracking;
 /// </remarks>
 internal sealed class LeaseExpiryTable(
     LeaseCache cache,
-    SessionManager sessions,
+    ZnodeStore store,
     SharedClock sharedClock,
     InstanceCount instances,
     CoordinationOptions options,
@@ -542,7 +541,7 @@ internal sealed class LeaseExpiryTable(
     {
         lease.Left = left;
         lease.Since = clock.GetTimestamp();
-        lease.EarlierOutages = sessions.Outages.Total;
+        lease.EarlierOutages = store.Outages.Total;
     }
 
     /// <summary>When the lease expires unless it is renewed.</summary>
@@ -552,7 +551,7 @@ internal sealed class LeaseExpiryTable(
     /// A holder cannot renew during an outage, so the countdown stands still. A lock delay is never renewed, so outages do not affect it.
     /// </summary>
     private long AfterOutages(TrackedLease lease, long end) =>
-        lease.IsDelay ? end : sessions.Outages.Extend(end, lease.EarlierOutages, lease.Ttl);
+        lease.IsDelay ? end : store.Outages.Extend(end, lease.EarlierOutages, lease.Ttl);
 
     private long Ticks(TimeSpan time) => (long)(time.TotalSeconds * clock.TimestampFrequency);
 }

@@ -1,5 +1,4 @@
 using LockService.Store;
-using LockService.Store.Reads;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Tracking;
@@ -8,7 +7,7 @@ namespace LockService.Recipes.Leases.Tracking;
 /// Expires overdue leases on behalf of a request that does not wait, such as a read or a try-acquire. Without this, the response would
 /// report a dead holder for as long as its lease waits in the backlog of the <see cref="LeaseExpiryMonitor"/>.
 /// </summary>
-internal sealed class OverdueLeaseExpirer(LeaseExpiryTable expiryTable, StoreClient store, TimeProvider clock)
+internal sealed class OverdueLeaseExpirer(LeaseExpiryTable expiryTable, ZnodeStore store, TimeProvider clock)
 {
     /// <summary>
     /// The maximum number of overdue leases whose end one request waits for. Further overdue leases are only prioritized.
@@ -55,7 +54,11 @@ internal sealed class OverdueLeaseExpirer(LeaseExpiryTable expiryTable, StoreCli
         var deadline = Deadline.After(s_maxWait, clock);
         try
         {
-            Watched<Stat?> seen = await store.RunWithRetriesAsync((client, token) => client.WatchExistsAsync(path, token), deadline);
+            Watched<Stat?> seen = await store.InSessionAsync(
+                (session, token) => session.WatchExistsAsync(path, token),
+                deadline,
+                CancellationToken.None
+            );
             using Watch watch = seen.Watch;
             if (seen.Value?.Version == version)
             {

@@ -1,3 +1,4 @@
+using LockService.Store;
 using LockService.Store.Background;
 using LockService.Store.Commit;
 using LockService.Store.Reads;
@@ -27,7 +28,7 @@ internal sealed class TrackedLeasePoller : IAsyncDisposable
 
     private readonly LeaseExpiryTable _table;
     private readonly LeaseExpiryMonitor _monitor;
-    private readonly StoreClient _store;
+    private readonly ZnodeStore _store;
     private readonly PeerCommitMonitor _peers;
     private readonly TimeProvider _clock;
     private readonly BackgroundWork _background;
@@ -41,7 +42,7 @@ internal sealed class TrackedLeasePoller : IAsyncDisposable
     public TrackedLeasePoller(
         LeaseExpiryTable table,
         LeaseExpiryMonitor monitor,
-        StoreClient store,
+        ZnodeStore store,
         PeerCommitMonitor peers,
         TimeProvider clock,
         BackgroundWork background
@@ -83,7 +84,10 @@ internal sealed class TrackedLeasePoller : IAsyncDisposable
                 batch.GetData(lease.Path);
             }
 
-            ReadBatchResult read = await _store.RunWithRetriesAsync((client, token) => client.ReadAsync(batch, token), stop);
+            ReadBatchResult read = await _store.InSessionAsync(
+                (session, token) => session.Direct.ReadAsync(batch, Freshness.Session, token),
+                stop
+            );
             for (int i = 0; i < leases.Length; i++)
             {
                 // Other errors, such as a missing permission, are handled when the lease is due.

@@ -2,8 +2,8 @@ using LockService.Recipes.Leases.Holding;
 using LockService.Recipes.Leases.Model;
 using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Leases.Tracking;
+using LockService.Store;
 using LockService.Store.Background;
-using LockService.Store.Commit;
 using LockService.Store.Instances;
 
 namespace LockService.Recipes.Leases.Waiting;
@@ -17,7 +17,7 @@ internal sealed class Acquirer(
     RejectionBuilder rejectionBuilder,
     Renewer renewer,
     LeaseExpiryTable expiryTable,
-    CommitPipelines pipelines,
+    ZnodeStore store,
     InstanceLiveness instanceLiveness,
     BackgroundCleanups cleanups,
     InstanceLifetime lifetime,
@@ -58,7 +58,7 @@ internal sealed class Acquirer(
             rejectionBuilder,
             renewer,
             expiryTable,
-            pipelines,
+            store,
             instanceLiveness,
             cleanups,
             lifetime,

@@ -3,7 +3,6 @@ using LockService.Recipes.Leases.Tracking;
 using LockService.Store;
 using LockService.Store.Background;
 using LockService.Store.Instances;
-using LockService.Store.Sessions;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Waiting;
@@ -23,7 +22,7 @@ internal sealed class ExternalDeletionMonitor : IAsyncDisposable
     /// <summary>Lets a recursive delete finish. It would fail if this instance re-created a znode below the root in the meantime.</summary>
     private static readonly TimeSpan s_settlePause = TimeSpan.FromMilliseconds(250);
 
-    private readonly SessionManager _sessions;
+    private readonly ZnodeStore _store;
     private readonly InstanceLiveness _liveness;
     private readonly WaiterMailboxes _mailboxes;
     private readonly CoordinationOptions _options;
@@ -35,7 +34,7 @@ internal sealed class ExternalDeletionMonitor : IAsyncDisposable
     private long?[] _directories = [];
 
     public ExternalDeletionMonitor(
-        SessionManager sessions,
+        ZnodeStore store,
         InstanceLiveness liveness,
         WaiterMailboxes mailboxes,
         CoordinationOptions options,
@@ -43,7 +42,7 @@ internal sealed class ExternalDeletionMonitor : IAsyncDisposable
         BackgroundWork background
     )
     {
-        _sessions = sessions;
+        _store = store;
         _liveness = liveness;
         _mailboxes = mailboxes;
         _options = options;
@@ -57,11 +56,11 @@ internal sealed class ExternalDeletionMonitor : IAsyncDisposable
 
     private async Task WatchAsync(CancellationToken stop)
     {
-        ZooKeeperClient client = await _sessions.WaitForClientAsync(stop);
-        string session = await _liveness.GetOrCreateOwnIdAsync(Deadline.After(_options.StoreDeadline, _clock));
+        StoreSession session = await _store.WaitForSessionAsync(stop);
+        string ownId = await _liveness.GetOrCreateOwnIdAsync(_store.NewDeadline());
         string[] paths =
         [
-            $"{InstanceLiveness.PathOf(_options.Root)}/{session}",
+            $"{InstanceLiveness.PathOf(_options.Root)}/{ownId}",
             .. LeaseKind.WithWaiters.Select(kind => LeaseResource.DirectoryOf(_options.Root, kind)),
         ];
         var watched = new List<Watched<Stat?>>();
@@ -69,12 +68,12 @@ internal sealed class ExternalDeletionMonitor : IAsyncDisposable
         {
             foreach (string path in paths)
             {
-                watched.Add(await client.WatchExistsAsync(path, stop));
+                watched.Add(await session.WatchExistsAsync(path, stop));
             }
 
             if (watched[0].Value is null)
             {
-                _liveness.ForgetOwnId(session);
+                _liveness.ForgetOwnId(ownId);
                 _mailboxes.Resynchronize(static _ => true);
                 return;
             }

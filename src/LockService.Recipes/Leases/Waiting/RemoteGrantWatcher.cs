@@ -3,10 +3,8 @@ using LockService.Recipes.Leases.Persistence;
 using LockService.Recipes.Leases.Tracking;
 using LockService.Store;
 using LockService.Store.Background;
-using LockService.Store.Commit;
 using LockService.Store.Instances;
 using LockService.Store.Reads;
-using LockService.Store.Sessions;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Leases.Waiting;
@@ -25,11 +23,9 @@ namespace LockService.Recipes.Leases.Waiting;
 /// </remarks>
 internal sealed class RemoteGrantWatcher(
     LeaseStore leaseStore,
-    BatchedReads reads,
-    CommitPipelines pipelines,
+    ZnodeStore store,
     WaiterMailboxes mailboxes,
     LeaseExpiryTable expiryTable,
-    SessionManager sessions,
     InstanceLiveness liveness,
     CoordinationOptions options,
     TimeProvider clock,
@@ -63,7 +59,7 @@ internal sealed class RemoteGrantWatcher(
         {
             try
             {
-                Deadline deadline = pipelines.NewDeadline();
+                Deadline deadline = store.NewDeadline();
                 string session = await liveness.GetOrCreateOwnIdAsync(deadline);
                 if (mailbox is { Grant: null, IsDropped: false })
                 {
@@ -89,13 +85,13 @@ internal sealed class RemoteGrantWatcher(
     /// Reads the waiter's document after a watch event has named the waiter. No sync is needed: the read goes to the ZooKeeper server that
     /// sent the event, and that server has already applied the transaction.
     /// </summary>
-    private async Task ReadAndPostOutcomeAsync(ZooKeeperClient client, WaiterMailbox mailbox, CancellationToken stop)
+    private async Task ReadAndPostOutcomeAsync(StoreSession session, WaiterMailbox mailbox, CancellationToken stop)
     {
         try
         {
             LeaseResource resource = mailbox.Request.Resource;
-            NodeData? node = (await reads.GetDataAsync(client, [resource.Path], latest: false, stop))[0];
-            LeaseDocument? document = await leaseStore.Of(resource.Kind).Documents.UpdateCacheAsync(client, resource.Name, node, stop);
+            NodeData? node = (await session.GetDataAsync([resource.Path], Freshness.Session, stop))[0];
+            LeaseDocument? document = await leaseStore.Of(resource.Kind).Documents.UpdateCacheAsync(session, resource.Name, node, stop);
             mailbox.PostOutcomeFrom(document ?? LeaseDocument.Empty);
         }
         catch (Exception e) when (e is ZooKeeperException or OperationCanceledException)
@@ -113,10 +109,10 @@ internal sealed class RemoteGrantWatcher(
 
     private async Task RunAsync(CancellationToken stop)
     {
-        ZooKeeperClient client = await sessions.WaitForClientAsync(stop);
-        using PersistentWatch watch = await client.AddWatchAsync(GrantNotices.FolderOf(options.Root), cancellationToken: stop);
+        StoreSession session = await store.WaitForSessionAsync(stop);
+        using PersistentWatch watch = await session.WatchTreeAsync(GrantNotices.FolderOf(options.Root), stop);
         // Create this session's ephemeral znode now, so that the first waiter is not delayed by it.
-        await liveness.GetOrCreateOwnIdAsync(Deadline.After(options.StoreDeadline, clock));
+        await liveness.GetOrCreateOwnIdAsync(store.NewDeadline());
         Interlocked.Increment(ref _watchCount);
         mailboxes.Resynchronize(static _ => true);
         await foreach (WatchEvent report in watch.WithCancellation(stop))
@@ -129,7 +125,7 @@ internal sealed class RemoteGrantWatcher(
             string name = LeaseResource.NameOf(report.Path);
             if (report.Type == WatchEventType.NodeCreated && mailboxes.Find(name) is { } mailbox)
             {
-                background.Start("reading a grant by another instance", () => ReadAndPostOutcomeAsync(client, mailbox, stop));
+                background.Start("reading a grant by another instance", () => ReadAndPostOutcomeAsync(session, mailbox, stop));
             }
             else if (report.Type == WatchEventType.NodeCreated && ExpiryReminders.Parse(options.Root, report.Path) is { } lease)
             {

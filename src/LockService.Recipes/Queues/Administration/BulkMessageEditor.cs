@@ -135,7 +135,7 @@ internal sealed class BulkMessageEditor(
     /// <returns>Null if the queue does not exist.</returns>
     private async Task<MessageSelection?> SelectAsync(QueueTailCache tailCache, MessageState? state, string? asOf)
     {
-        if (await tailCache.ReadAndCacheAsync(store.NewDeadline()) is not { Tree: var tree } tail)
+        if (await tailCache.ReadAndCacheAsync(store.Znodes.NewDeadline()) is not { Tree: var tree } tail)
         {
             return null;
         }

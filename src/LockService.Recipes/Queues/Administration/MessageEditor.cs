@@ -8,6 +8,7 @@ using LockService.Store.Background;
 using LockService.Store.Batching;
 using LockService.Store.Idempotency;
 using LockService.Store.Instances;
+using LockService.Store.Reads;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Queues.Administration;
@@ -172,11 +173,11 @@ internal sealed class MessageEditor(
             return null;
         }
 
-        (bool exists, VersionedDelivery? delivery) = await store.ReadAsync(
-            async (client, token) =>
+        (bool exists, VersionedDelivery? delivery) = await store.Znodes.InSessionAsync(
+            async (session, token) =>
             {
-                Task<Stat?> message = client.ExistsAsync(tail.Tree.Message(name), token).MayBeAbandoned();
-                NodeData? found = await client.GetDataAsync(tail.Tree.Delivery(name), token);
+                Task<Stat?> message = session.Direct.ExistsAsync(tail.Tree.Message(name), Freshness.Session, token).MayBeAbandoned();
+                NodeData? found = await session.Direct.GetDataAsync(tail.Tree.Delivery(name), Freshness.Session, token);
                 return (await message is not null, VersionedDelivery.From(name, found));
             },
             deadline

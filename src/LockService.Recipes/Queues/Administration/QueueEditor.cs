@@ -6,6 +6,7 @@ using LockService.Store.Batching;
 using LockService.Store.Commit;
 using LockService.Store.Documents;
 using LockService.Store.Idempotency;
+using LockService.Store.Reads;
 
 namespace LockService.Recipes.Queues.Administration;
 
@@ -40,16 +41,16 @@ internal sealed class QueueEditor(QueueTransactions transactions, QueueWriter wr
             settings.ThrowIfInvalid();
 
             // Other instances extend leases from a cached tail, and must notice a new limit. Two steps keep the pause as it is.
-            int pauseVersion = tail.PauseVersion + (before is not null && settings.MaxHold != tail.Settings.MaxHold ? 2 : 0);
-            var after = VersionedTail.AfterWrite(tree, before, tail with { Settings = settings, PauseVersion = pauseVersion });
+            int rulesVersion = tail.DeliveryRulesVersion + (before is not null && settings.MaxHold != tail.Settings.MaxHold ? 2 : 0);
+            var after = VersionedTail.AfterWrite(tree, before, tail with { Settings = settings, DeliveryRulesVersion = rulesVersion });
             return new(
                 (true, settings),
                 write =>
                 {
                     writer.AddTail(write, before, after);
-                    for (int version = tail.PauseVersion; version < pauseVersion; version++)
+                    for (int version = tail.DeliveryRulesVersion; version < rulesVersion; version++)
                     {
-                        write.SetData(tree.PauseVersion, default, version);
+                        write.SetData(tree.DeliveryRulesVersion, default, version);
                     }
 
                     record?.AddTo(write, QueueOutcomeSerializer.OfSettings(settings));
@@ -62,7 +63,7 @@ internal sealed class QueueEditor(QueueTransactions transactions, QueueWriter wr
     /// <summary>Pauses or resumes deliveries.</summary>
     /// <remarks>
     /// Another instance may not have seen the pause yet. It still cannot deliver a message: this write increments the version of
-    /// <see cref="QueueTree.PauseVersion"/>, and every write that leases messages checks that version.
+    /// <see cref="QueueTree.DeliveryRulesVersion"/>, and every write that leases messages checks that version.
     /// </remarks>
     /// <returns>False if the queue does not exist.</returns>
     internal Task<bool> PauseAsync(
@@ -84,7 +85,12 @@ internal sealed class QueueEditor(QueueTransactions transactions, QueueWriter wr
             }
 
             bool isChanged = before.Record.IsPaused != pauses;
-            TailRecord after = isChanged ? before.Record with { PauseVersion = before.Record.PauseVersion + 1 } : before.Record;
+            TailRecord after = isChanged
+                ? before.Record with
+                {
+                    DeliveryRulesVersion = before.Record.DeliveryRulesVersion + 1,
+                }
+                : before.Record;
             return new(
                 true,
                 write =>
@@ -94,7 +100,7 @@ internal sealed class QueueEditor(QueueTransactions transactions, QueueWriter wr
                     write.SetData(before.Tree.Tail, after.ToBytes(), before.Version);
                     if (isChanged)
                     {
-                        write.SetData(before.Tree.PauseVersion, default, before.Record.PauseVersion);
+                        write.SetData(before.Tree.DeliveryRulesVersion, default, before.Record.DeliveryRulesVersion);
                     }
 
                     record?.AddTo(write, QueueOutcomeSerializer.Of([]));
@@ -145,7 +151,7 @@ internal sealed class QueueEditor(QueueTransactions transactions, QueueWriter wr
                     // proves that the settings are unchanged and that nothing was enqueued.
                     write.Delete(tail.Tree.Tail, condition.Versions is null && asOf is null ? -1 : tail.Version);
                     write.Delete(tail.Tree.Pointer, -1);
-                    write.Touch(tail.Tree.PauseVersion);
+                    write.Touch(tail.Tree.DeliveryRulesVersion);
                     record?.AddTo(write, QueueOutcomeSerializer.Of([]));
                 },
                 written =>
@@ -169,7 +175,10 @@ internal sealed class QueueEditor(QueueTransactions transactions, QueueWriter wr
         }
         catch (UnreadableDataException) when (isUnconditional)
         {
-            var found = await store.ReadAsync((client, token) => store.FindAsync(client, tailCache.Name, latest: true, token), deadline);
+            var found = await store.Znodes.InSessionAsync(
+                (session, token) => store.FindAsync(session, tailCache.Name, Freshness.Latest, token),
+                deadline
+            );
             return found is var (tree, tail) ? new VersionedTail(tree, tail.Stat.Version, new TailRecord()) : null;
         }
     }

@@ -1,7 +1,7 @@
 using LockService.Recipes.Queues.Storage;
+using LockService.Store;
 using LockService.Store.Background;
 using LockService.Store.Commit;
-using LockService.Store.Reads;
 
 namespace LockService.Recipes.Queues.Cleanup;
 
@@ -9,7 +9,7 @@ namespace LockService.Recipes.Queues.Cleanup;
 /// Deletes the remaining znodes of a deleted queue, in writes of bounded size. Nothing can be added concurrently, because every write to a
 /// queue fails once the queue is deleted. The next sweep finishes an interrupted removal.
 /// </summary>
-internal sealed class BacklogRemoval(StoreClient store, CommitPipelines pipelines, BackgroundWork background)
+internal sealed class BacklogRemoval(ZnodeStore store, BackgroundWork background)
 {
     private const int DeletedAtOnce = 100;
 
@@ -38,7 +38,7 @@ internal sealed class BacklogRemoval(StoreClient store, CommitPipelines pipeline
 
     private async Task<string[]> ChildrenAsync(string path, CancellationToken cancellationToken)
     {
-        IReadOnlyList<string> names = await store.GetNamesAsync(path, cancellationToken);
+        IReadOnlyList<string> names = await store.ScanNamesAsync(path, cancellationToken);
         return [.. names.Select(name => $"{path}/{name}")];
     }
 
@@ -53,7 +53,7 @@ internal sealed class BacklogRemoval(StoreClient store, CommitPipelines pipeline
                 write.Delete(path, -1);
             }
 
-            CommitResult result = await pipelines.CommitAsync(write, cancellationToken);
+            CommitResult result = await store.CommitAsync(write, cancellationToken);
             if (result.Committed)
             {
                 return;

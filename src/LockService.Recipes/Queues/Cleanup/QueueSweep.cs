@@ -14,13 +14,7 @@ namespace LockService.Recipes.Queues.Cleanup;
 /// Periodically deletes expired messages, expired deduplication keys, segments whose messages are all gone, and the remains of deleted
 /// queues.
 /// </summary>
-internal sealed class QueueSweep(
-    BacklogRemoval removal,
-    TtlTimers ttls,
-    QueueStore store,
-    CommitPipelines pipelines,
-    SharedClock sharedClock
-)
+internal sealed class QueueSweep(BacklogRemoval removal, TtlTimers ttls, QueueStore store, SharedClock sharedClock)
 {
     /// <summary>The number of deduplication keys to check and delete in one write.</summary>
     private const int RemovedAtOnce = 50;
@@ -37,16 +31,16 @@ internal sealed class QueueSweep(
     {
         // A missing tail means that the queue was deleted, and all its messages are then removed. A lagging server would also report the
         // tail of a new queue as missing, so confirm that with a linearizable read.
-        NodeData? tail = await store.ReadAsync(
-            async (client, token) =>
+        NodeData? tail = await store.Znodes.InSessionAsync(
+            async (session, token) =>
             {
-                NodeData? found = await client.GetDataAsync(tree.Tail, token);
+                NodeData? found = await session.Direct.GetDataAsync(tree.Tail, Freshness.Session, token);
                 if (found is not null)
                 {
                     return found;
                 }
 
-                return await StoreClient.GetLatestAsync(client, tree.Tail, token);
+                return await session.Direct.GetDataAsync(tree.Tail, Freshness.Latest, token);
             },
             cancellationToken
         );
@@ -99,7 +93,7 @@ internal sealed class QueueSweep(
     /// <summary>Deletes expired deduplication keys.</summary>
     private async Task RemoveKeysAsync(QueueTree tree, CancellationToken cancellationToken)
     {
-        IReadOnlyList<string> allShards = await store.GetNamesAsync(tree.Keys, cancellationToken);
+        IReadOnlyList<string> allShards = await store.Znodes.ScanNamesAsync(tree.Keys, cancellationToken);
         foreach (string[] shards in allShards.Chunk(ShardsAtOnce))
         {
             await Task.WhenAll(shards.Select(shard => RemoveKeysAsync(tree, $"{tree.Keys}/{shard}", cancellationToken)));
@@ -108,7 +102,7 @@ internal sealed class QueueSweep(
 
     private async Task RemoveKeysAsync(QueueTree tree, string shard, CancellationToken cancellationToken)
     {
-        IReadOnlyList<string> keys = await store.GetNamesAsync(shard, cancellationToken);
+        IReadOnlyList<string> keys = await store.Znodes.ScanNamesAsync(shard, cancellationToken);
         foreach (string[] names in keys.Chunk(RemovedAtOnce))
         {
             string[] paths = [.. names.Select(name => $"{shard}/{name}")];
@@ -120,7 +114,7 @@ internal sealed class QueueSweep(
             if (deletion is not null)
             {
                 // If a key has changed since it was read, nothing is deleted and the next sweep checks again.
-                await pipelines.CommitAsync(deletion, cancellationToken);
+                await store.Znodes.CommitAsync(deletion, cancellationToken);
             }
         }
     }
@@ -134,7 +128,7 @@ internal sealed class QueueSweep(
         CancellationToken cancellationToken
     )
     {
-        NodeData?[] nodes = await reader.GetDataAsync([shard, .. paths], latest: false, cancellationToken);
+        NodeData?[] nodes = await reader.Session.GetDataAsync([shard, .. paths], Freshness.Session, cancellationToken);
         NodeData?[] keys = nodes[1..];
         bool[] isKept = await Task.WhenAll(keys.Select(IsKeptAsync));
         if (nodes[0] is not { } parent || !isKept.Contains(false))
@@ -185,7 +179,7 @@ internal sealed class QueueSweep(
 
         if (write.Operations.Count > 1)
         {
-            await pipelines.CommitAsync(write, cancellationToken);
+            await store.Znodes.CommitAsync(write, cancellationToken);
         }
     }
 }

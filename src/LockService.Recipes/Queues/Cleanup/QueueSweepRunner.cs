@@ -21,7 +21,7 @@ internal sealed class QueueSweepRunner(QueueStore store)
         try
         {
             var steps = new List<(string, Func<Task>)>();
-            foreach (string incarnation in await store.GetNamesAsync(QueueTree.Backlogs(store.Root), cancellationToken))
+            foreach (string incarnation in await store.Znodes.ScanNamesAsync(QueueTree.Backlogs(store.Root), cancellationToken))
             {
                 var tree = new QueueTree(store.Root, "", incarnation);
                 steps.Add((tree.Backlog, () => sweep(tree, cancellationToken)));

@@ -2,6 +2,7 @@ using LockService.Recipes.Leases.Tracking;
 using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Queues.Transitions;
+using LockService.Store;
 using LockService.Store.Instances;
 using LockService.ZooKeeper;
 
@@ -24,20 +25,20 @@ internal sealed class DeliveryExpiryHandler(
     public TimeSpan? ReadTtl(NodeData node) =>
         DeliveryRecord.Parse(node.Data) is { State: DeliveryState.Leased } record ? TimeSpan.FromMilliseconds(record.LeaseMs) : null;
 
-    public Task ExpireAsync(ZooKeeperClient client, string path, NodeData node, CancellationToken cancellationToken)
+    public Task ExpireAsync(StoreSession session, string path, NodeData node, CancellationToken cancellationToken)
     {
         (QueueTree tree, MessageName name) = QueueTree.OfDelivery(store.Root, path);
         var lease = new DeliveryId(DeliveryRecord.Parse(node.Data)?.Secret ?? "", tree.Incarnation, name);
         return operations.RunAfterRequestsAsync(
             lease,
-            () => EndAsync(client, path, node.Stat.Version, cancellationToken),
+            () => EndAsync(session, path, node.Stat.Version, cancellationToken),
             cancellationToken
         );
     }
 
-    private async Task EndAsync(ZooKeeperClient client, string path, int version, CancellationToken cancellationToken)
+    private async Task EndAsync(StoreSession session, string path, int version, CancellationToken cancellationToken)
     {
-        var found = await store.FindDeliveryAsync(client, path, version, DeliveryState.Leased, cancellationToken);
+        var found = await store.FindDeliveryAsync(session, path, version, DeliveryState.Leased, cancellationToken);
         if (found is not (VersionedTail tail, VersionedDelivery leased))
         {
             return;

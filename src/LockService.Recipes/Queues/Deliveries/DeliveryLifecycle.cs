@@ -38,7 +38,7 @@ internal sealed class DeliveryLifecycle(
 
     /// <summary>
     /// Commits transitions atomically, together with the operations from <paramref name="addParts"/>. <paramref name="onLateCommit"/> is
-    /// called if the write commits after this call has failed. For <paramref name="pauseVersion"/>, see <see cref="QueueTree.NewWrite"/>.
+    /// called if the write commits after this call has failed. For <paramref name="rulesVersion"/>, see <see cref="QueueTree.NewWrite"/>.
     /// </summary>
     /// <returns>The result, and the write that it refers to.</returns>
     internal async Task<(CommitResult Result, AtomicWrite Write)> CommitAsync(
@@ -47,10 +47,10 @@ internal sealed class DeliveryLifecycle(
         Action<AtomicWrite>? addParts,
         Action<CommitResult>? onLateCommit,
         CancellationToken cancellationToken,
-        int? pauseVersion = null
+        int? rulesVersion = null
     )
     {
-        (CommitResult result, AtomicWrite sent) = await queueWriter.CommitAsync(Build, store.NewDeadline(), cancellationToken);
+        (CommitResult result, AtomicWrite sent) = await queueWriter.CommitAsync(Build, store.Znodes.NewDeadline(), cancellationToken);
         if (result.Committed)
         {
             OnCommitted(tree, transitions, result);
@@ -60,7 +60,7 @@ internal sealed class DeliveryLifecycle(
 
         AtomicWrite Build()
         {
-            AtomicWrite write = writer.AddTo(tree.NewWrite(OnLateCommit, pauseVersion), tree, transitions);
+            AtomicWrite write = writer.AddTo(tree.NewWrite(OnLateCommit, rulesVersion), tree, transitions);
             addParts?.Invoke(write);
             return write;
         }
@@ -74,20 +74,20 @@ internal sealed class DeliveryLifecycle(
 
     /// <summary>
     /// Plans a write of transitions and of the request's idempotency record. It fails if the queue has been deleted. For
-    /// <paramref name="pauseVersion"/>, see <see cref="QueueTree.NewWrite"/>.
+    /// <paramref name="rulesVersion"/>, see <see cref="QueueTree.NewWrite"/>.
     /// </summary>
     internal QueuePlan<T> Plan<T>(
         T result,
         QueueTree tree,
         IReadOnlyList<DeliveryTransition> transitions,
         Action<AtomicWrite>? addRecord = null,
-        int? pauseVersion = null
+        int? rulesVersion = null
     ) =>
         new(
             result,
             write =>
             {
-                tree.AddCheck(write, pauseVersion);
+                tree.AddCheck(write, rulesVersion);
                 AddTo(write, tree, transitions);
                 addRecord?.Invoke(write);
             },

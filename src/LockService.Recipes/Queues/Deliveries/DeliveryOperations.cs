@@ -5,6 +5,7 @@ using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Queues.Transitions;
 using LockService.Store;
 using LockService.Store.Instances;
+using LockService.Store.Reads;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Queues.Deliveries;
@@ -70,7 +71,7 @@ internal sealed class DeliveryOperations(
     /// <summary>Runs work that changes a lease, after the requests for that lease which this instance is already serving.</summary>
     internal Task RunAfterRequestsAsync(DeliveryId lease, Func<Task> work, CancellationToken cancellationToken)
     {
-        return _queue.RunAsync([lease.ToLeaseId()], terms: null, RunAsync, store.NewDeadline(), cancellationToken);
+        return _queue.RunAsync([lease.ToLeaseId()], terms: null, RunAsync, store.Znodes.NewDeadline(), cancellationToken);
 
         async Task<Outcome> RunAsync(Deadline deadline)
         {
@@ -238,8 +239,8 @@ internal sealed class DeliveryOperations(
                     new DeliveryTransition(delivery, next(delivery.Record, tail.Record.Settings)).OrRemovalIfExpired(now)
                 ),
             ];
-            int? pauseVersion = isExtension ? tail.Record.PauseVersion : null;
-            return deliveries.Plan(new Outcome([.. held.Keys], outOfTime), tail.Tree, transitions, pauseVersion: pauseVersion);
+            int? rulesVersion = isExtension ? tail.Record.DeliveryRulesVersion : null;
+            return deliveries.Plan(new Outcome([.. held.Keys], outOfTime), tail.Tree, transitions, rulesVersion: rulesVersion);
         }
     }
 
@@ -303,7 +304,11 @@ internal sealed class DeliveryOperations(
 
         if (unknown.Count > 0)
         {
-            NodeData?[] found = await store.GetDataAsync([.. unknown.Select(id => tree.Delivery(id.Message))], latest: true, deadline);
+            NodeData?[] found = await store.Znodes.GetDataAsync(
+                [.. unknown.Select(id => tree.Delivery(id.Message))],
+                Freshness.Latest,
+                deadline
+            );
             foreach ((DeliveryId id, NodeData? node) in unknown.Zip(found))
             {
                 if (

@@ -5,9 +5,9 @@ using LockService.Store;
 using LockService.Store.Background;
 using LockService.Store.Batching.Writes;
 using LockService.Store.Commit;
+using LockService.Store.Reads;
 using LockService.Store.Requests;
 using LockService.Store.Turns;
-using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Queues.Dequeueing;
 
@@ -309,7 +309,7 @@ internal sealed class DequeueLoop(
             else if (!isFull)
             {
                 // The queue may be entitled to a higher quota. A rejection must not rest on cached messages, so read them again too.
-                QuotaClass entitled = await store.ReadAsync(tail.Tree, leaser.ClassifyAsync, CancellationToken.None);
+                QuotaClass entitled = await store.ReadAsync(tail.Tree, leaser.ClassifyAsync);
                 isFull = entitled == quotaClass;
                 quotaClass = entitled;
                 window.Reset();
@@ -435,7 +435,7 @@ internal sealed class DequeueLoop(
     /// <summary>Waits once per write, not per read: a load can outlast a turn, so two instances would never write (a livelock).</summary>
     private async Task WaitForTurnAsync(Turn turn, List<PendingDequeue> requests, WindowFreshness needed)
     {
-        if (await turn.WaitAsync(store.NewDeadline()))
+        if (await turn.WaitAsync(store.Znodes.NewDeadline()))
         {
             _contendedAt = clock.GetTimestamp();
             await CatchUpAfterWaitAsync(requests, needed);
@@ -469,7 +469,7 @@ internal sealed class DequeueLoop(
         }
 
         // A synced attempt must refresh instead of reloading: it could miss a returned message, and report a queue as empty that never was.
-        bool isReloaded = needed != WindowFreshness.Synced && await ReadAsync(window.ReloadAsync);
+        bool isReloaded = needed != WindowFreshness.Synced && await store.Znodes.InSessionAsync(window.ReloadAsync);
         if (!isReloaded)
         {
             window.ResetAfterTurn();
@@ -536,7 +536,8 @@ internal sealed class DequeueLoop(
         }
 
         _freshness = isReset ? WindowFreshness.Synced : needed;
-        return await ReadAsync((client, token) => window.RefreshAsync(client, latest: _freshness == WindowFreshness.Synced, token));
+        Freshness freshness = _freshness == WindowFreshness.Synced ? Freshness.Latest : Freshness.Session;
+        return await store.Znodes.InSessionAsync((session, token) => window.RefreshAsync(session, freshness, token));
     }
 
     /// <summary>Case 2: loads segments until the window has the messages that the requests want, and takes them.</summary>
@@ -561,7 +562,7 @@ internal sealed class DequeueLoop(
 
             // Put the messages back before loading the next segment, because a load treats every message outside the window as new.
             window.PutBack(ready);
-            if (!await ReadAsync((client, token) => window.LoadAsync(client, gap, token)))
+            if (!await store.Znodes.InSessionAsync((session, token) => window.LoadAsync(session, gap, token)))
             {
                 return null;
             }
@@ -600,7 +601,7 @@ internal sealed class DequeueLoop(
                 // too. A synced attempt must refresh instead: it could miss a returned message and report a queue as empty that never was.
                 turn.OnConflict();
                 window.CatchUp();
-                await ReadAsync(window.ReloadAsync);
+                await store.Znodes.InSessionAsync(window.ReloadAsync);
                 break;
             case LeasingResult.Conflict:
                 turn.OnConflict();
@@ -639,6 +640,4 @@ internal sealed class DequeueLoop(
             }
         }
     }
-
-    private Task<T> ReadAsync<T>(Func<ZooKeeperClient, CancellationToken, Task<T>> read) => store.ReadAsync(read, CancellationToken.None);
 }

@@ -1,5 +1,5 @@
+using LockService.Store;
 using LockService.Store.Commit;
-using LockService.Store.Reads;
 using LockService.Store.Requests;
 using LockService.Store.Sessions;
 
@@ -11,7 +11,7 @@ namespace LockService.Recipes.Queues.Dequeueing;
 /// leased to clients that have received an error, and would use up deliveries without being processed. So a write first waits for a
 /// <em>place</em>, and its deadline starts only then. A place counts the messages that were found, because most dequeues ask for more.
 /// </remarks>
-internal sealed class LeasingLimiter(RequestSizeLimit sizeLimit, BatchedReads reads)
+internal sealed class LeasingLimiter(RequestSizeLimit sizeLimit, ZnodeStore store)
 {
     /// <summary>The most messages that one write can lease.</summary>
     internal const int MaxMessagesOfWrite = WriteQueue.LargeBatchOperations / LeasingCost.OperationsOfMessage;
@@ -36,5 +36,5 @@ internal sealed class LeasingLimiter(RequestSizeLimit sizeLimit, BatchedReads re
     /// <inheritdoc cref="FairLimiter.Request" path="/summary"/>
     internal LimiterSlot RequestPlace(string client, LeasingCost cost) => _places.Request(client, WeightOf(cost));
 
-    private int WeightOf(LeasingCost cost) => cost.Messages + (int)(cost.BodyBytes * Capacity / RepliesInProgress / reads.MaxReplyBytes);
+    private int WeightOf(LeasingCost cost) => cost.Messages + (int)(cost.BodyBytes * Capacity / RepliesInProgress / store.MaxReplyBytes);
 }

@@ -83,7 +83,7 @@ internal sealed class MessageLeaser(
                 },
                 onLateCommit: committed => GiveBackInBackground(tree, taken),
                 CancellationToken.None,
-                tail.Record.PauseVersion
+                tail.Record.DeliveryRulesVersion
             );
         }
         catch (CoordinationException e) when (e.IsOverLimit())
@@ -206,7 +206,7 @@ internal sealed class MessageLeaser(
             return found;
         }
 
-        NodeData?[] read = await store.ReadAsync(tree, (reader, token) => reader.ReadBodiesAsync(missing, token), CancellationToken.None);
+        NodeData?[] read = await store.ReadAsync(tree, (reader, token) => reader.ReadBodiesAsync(missing, token));
         for (int i = 0; i < missing.Length; i++)
         {
             if (read[i] is { } node)

@@ -1,6 +1,7 @@
 using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Queues.Transitions;
+using LockService.Store;
 using LockService.Store.Background;
 using LockService.ZooKeeper;
 
@@ -57,7 +58,7 @@ internal sealed class QueueWatcher(
             {
                 // Dispose the old watches after the new ones are set. Otherwise every round would remove a watch from the server only to
                 // set it again.
-                (List<Watch> next, QueueUpdate.Watched? seen) = await store.ReadAsync(WatchAsync, CancellationToken.None);
+                (List<Watch> next, QueueUpdate.Watched? seen) = await store.Znodes.InSessionAsync(WatchAsync);
                 DisposeAll(watches);
                 watches = next;
                 if (seen is null)
@@ -123,13 +124,13 @@ internal sealed class QueueWatcher(
     /// The watches and the state. There are no watches if the queue was created or deleted during the read, which must then be repeated.
     /// </returns>
     private async Task<(List<Watch> Watches, QueueUpdate.Watched? Seen)> WatchAsync(
-        ZooKeeperClient client,
+        StoreSession session,
         CancellationToken cancellationToken
     )
     {
-        if (await tailCache.GetOrFindAsync(client, cancellationToken) is not { } tail)
+        if (await tailCache.GetOrFindAsync(session, cancellationToken) is not { } tail)
         {
-            Watched<Stat?> creation = await client.WatchExistsAsync(tailCache.Pointer, cancellationToken);
+            Watched<Stat?> creation = await session.WatchExistsAsync(tailCache.Pointer, cancellationToken);
             if (creation.Value is null)
             {
                 return ([creation.Watch], null);
@@ -143,8 +144,8 @@ internal sealed class QueueWatcher(
 
         Task<Watched<NodeData>?>[] reads =
         [
-            client.WatchDataAsync(tail.Tree.Tail, cancellationToken),
-            client.WatchDataAsync(tail.Tree.Returns, cancellationToken),
+            session.WatchDataAsync(tail.Tree.Tail, cancellationToken),
+            session.WatchDataAsync(tail.Tree.Returns, cancellationToken),
         ];
         try
         {
@@ -157,7 +158,7 @@ internal sealed class QueueWatcher(
             tail = VersionedTail.From(tail.Tree, tailNode.Value);
             tailCache.Update(tail);
             reads = [];
-            return ([tailNode.Watch, returns.Watch], new QueueUpdate.Watched(client, tail, returns.Value.Stat.Version));
+            return ([tailNode.Watch, returns.Watch], new QueueUpdate.Watched(session, tail, returns.Value.Stat.Version));
         }
         finally
         {

@@ -65,7 +65,7 @@ internal sealed class ReadyWindow(
 
     /// <summary>The zxid of the last write to <see cref="QueueTree.Returns"/> before the last reset.</summary>
     private long _returnsZxid;
-    private ZooKeeperClient? _client;
+    private StoreSession? _session;
 
     /// <summary>Whether the first deliveries are the result of a search of the index.</summary>
     private bool _isFromIndex;
@@ -170,9 +170,9 @@ internal sealed class ReadyWindow(
     /// <see cref="AddOrderChecks"/>.
     /// </remarks>
     /// <returns>False if the window was reset.</returns>
-    internal async Task<bool> ReloadAsync(ZooKeeperClient client, CancellationToken cancellationToken)
+    internal async Task<bool> ReloadAsync(StoreSession session, CancellationToken cancellationToken)
     {
-        if (client != _client || !CanReload)
+        if (session != _session || !CanReload)
         {
             Reset();
             return false;
@@ -185,8 +185,8 @@ internal sealed class ReadyWindow(
 
         // Request the tail first. A session's requests are served in order, so the listing then includes every message that the tail
         // counts. In the other order, the bound could pass a message that the listing lacks, and later messages would overtake it.
-        Task<NodeData?> reading = client.GetDataAsync(tree.Tail, cancellationToken);
-        Task<SegmentContent> listing = store.ReaderOf(client, tree).ReadAsync(segment, cancellationToken);
+        Task<NodeData?> reading = session.Direct.GetDataAsync(tree.Tail, Freshness.Session, cancellationToken);
+        Task<SegmentContent> listing = store.ReaderOf(session, tree).ReadAsync(segment, cancellationToken);
         await Task.WhenAll(reading, listing);
         if (await reading is not { } node)
         {
@@ -202,35 +202,31 @@ internal sealed class ReadyWindow(
         }
 
         WithdrawAll();
-        await SearchAsync(client, tree, first.Priority, await listing, cancellationToken);
+        await SearchAsync(session, tree, first.Priority, await listing, cancellationToken);
         return true;
     }
 
     /// <summary>
     /// Reads the tail to detect new messages, and the returns znode to detect messages that another instance has made ready again. In the
-    /// second case the window is reset, because it cannot tell which messages those are. With <c>latest</c>, the read is linearizable.
+    /// second case the window is reset, because it cannot tell which messages those are.
     /// </summary>
     /// <returns>False if the queue does not exist.</returns>
-    internal async Task<bool> RefreshAsync(ZooKeeperClient client, bool latest, CancellationToken cancellationToken)
+    internal async Task<bool> RefreshAsync(StoreSession session, Freshness freshness, CancellationToken cancellationToken)
     {
         // This instance's changes from here on are applied on top of the read.
         inbox.IsCollecting = true;
-        while (await tailCache.GetOrFindAsync(client, cancellationToken) is { } tail)
+        while (await tailCache.GetOrFindAsync(session, cancellationToken) is { } tail)
         {
             // Sync on a new session too, because its server may lag behind the server from which the window was loaded.
-            Task sync = Task.CompletedTask;
-            if (latest || client != _client)
-            {
-                sync = client.CatchUpAsync(cancellationToken);
-            }
-
-            Task<ReadBatchResult> read = client.ReadAsync(
+            Task sync = session.Direct.CatchUpAsync(session == _session ? freshness : Freshness.Latest, cancellationToken);
+            Task<ReadBatchResult> read = session.Direct.ReadAsync(
                 new ReadBatch().GetData(tail.Tree.Tail).GetData(tail.Tree.Returns).GetChildren(tail.Tree.Folder(QueueFolder.Retryable)),
+                Freshness.Session,
                 cancellationToken
             );
 
             // Count the retries after the returns znode is read, so that the counts reflect every return that its version does.
-            QueueReader reader = store.ReaderOf(client, tail.Tree);
+            QueueReader reader = store.ReaderOf(session, tail.Tree);
             Task<SegmentSizes> counting = reader.ReadSizesAsync(_retrySegments, cancellationToken, QueueFolder.Retryable);
             await Task.WhenAll(sync, read, counting);
             ReadBatchResult result = await read;
@@ -240,10 +236,10 @@ internal sealed class ReadyWindow(
                 tail = VersionedTail.From(tail.Tree, node);
                 tailCache.Update(tail);
                 int ownReturns = inbox.CountReturns(after: _returnsZxid, upTo: returns.Stat.ModifiedZxid);
-                if (!Knows(client, tail) || returns.Stat.Version != unchecked(_returnsVersion + ownReturns))
+                if (!Knows(session, tail) || returns.Stat.Version != unchecked(_returnsVersion + ownReturns))
                 {
                     SegmentName[] withRetries = await FindRetriesAsync(reader, result.Children(2), await counting, cancellationToken);
-                    Reset(client, returns.Stat);
+                    Reset(session, returns.Stat);
                     foreach (SegmentName segment in withRetries)
                     {
                         _retries[segment.Priority].MarkUnlisted(segment);
@@ -264,15 +260,15 @@ internal sealed class ReadyWindow(
 
     /// <summary>Loads the next retries or first deliveries of a priority, or finds that there are none.</summary>
     /// <returns>False if the window must be refreshed first.</returns>
-    internal async Task<bool> LoadAsync(ZooKeeperClient client, WindowGap gap, CancellationToken cancellationToken)
+    internal async Task<bool> LoadAsync(StoreSession session, WindowGap gap, CancellationToken cancellationToken)
     {
-        if (client != _client || Tail is not { } tail)
+        if (session != _session || Tail is not { } tail)
         {
             Reset();
             return false;
         }
 
-        bool isIndexed = await indexWatcher.TryUseAsync(client, tail.Tree, index => LoadFromIndexAsync(index, gap, cancellationToken));
+        bool isIndexed = await indexWatcher.TryUseAsync(session, tail.Tree, index => LoadFromIndexAsync(index, gap, cancellationToken));
         if (isIndexed)
         {
             return true;
@@ -288,14 +284,14 @@ internal sealed class ReadyWindow(
         if (_hasMetBlockedGroup)
         {
             _hasMetBlockedGroup = false;
-            await indexWatcher.OpenAsync(client, tail, cancellationToken);
+            await indexWatcher.OpenAsync(session, tail, cancellationToken);
             return true;
         }
 
         int priority = gap.Priority;
         if (gap.IsInRetries)
         {
-            await _retries[priority].LoadAsync(store.ReaderOf(client, tail.Tree), tail.Tree, _next[priority], cancellationToken);
+            await _retries[priority].LoadAsync(store.ReaderOf(session, tail.Tree), tail.Tree, _next[priority], cancellationToken);
             _hasMetBlockedGroup = _retries[priority].BlockAnyGroup;
             return true;
         }
@@ -307,7 +303,7 @@ internal sealed class ReadyWindow(
             return true;
         }
 
-        await SearchAsync(client, tail.Tree, priority, listed: null, cancellationToken);
+        await SearchAsync(session, tail.Tree, priority, listed: null, cancellationToken);
         return true;
     }
 
@@ -427,14 +423,14 @@ internal sealed class ReadyWindow(
 
     /// <summary>Adds the next first deliveries of a priority to the window, and raises its bound. See <see cref="ReadySearch"/>.</summary>
     private async Task SearchAsync(
-        ZooKeeperClient client,
+        StoreSession session,
         QueueTree tree,
         int priority,
         SegmentContent? listed,
         CancellationToken cancellationToken
     )
     {
-        var search = new ReadySearch(store.ReaderOf(client, tree), (segment, content) =>
+        var search = new ReadySearch(store.ReaderOf(session, tree), (segment, content) =>
         {
             if (segment.End <= _next[priority])
             {
@@ -449,7 +445,7 @@ internal sealed class ReadyWindow(
             cancellationToken
         );
         await ttls.ObserveAsync(tree, ready.Select(message => message.Name), cancellationToken);
-        await FindBlockedGroupsAsync(client, tree, ready, cancellationToken);
+        await FindBlockedGroupsAsync(session, tree, ready, cancellationToken);
         foreach (ReadyMessage message in ready.OrderBy(message => message.Name.Number))
         {
             Add(message);
@@ -460,7 +456,7 @@ internal sealed class ReadyWindow(
     }
 
     /// <summary>Whether the window describes this incarnation of the queue and was loaded on this session.</summary>
-    private bool Knows(ZooKeeperClient client, VersionedTail tail) => client == _client && Tail?.Tree.Incarnation == tail.Tree.Incarnation;
+    private bool Knows(StoreSession session, VersionedTail tail) => session == _session && Tail?.Tree.Incarnation == tail.Tree.Incarnation;
 
     private void SetTail(VersionedTail tail)
     {
@@ -477,7 +473,7 @@ internal sealed class ReadyWindow(
     /// so the group could otherwise wait forever.
     /// </summary>
     private async Task FindBlockedGroupsAsync(
-        ZooKeeperClient client,
+        StoreSession session,
         QueueTree tree,
         IReadOnlyList<ReadyMessage> ready,
         CancellationToken cancellationToken
@@ -490,7 +486,7 @@ internal sealed class ReadyWindow(
                 .Where(name => name.Group is not null && _groups.HeadOf(name) is null)
                 .DistinctBy(name => name.Group),
         ];
-        QueueReader reader = store.ReaderOf(client, tree);
+        QueueReader reader = store.ReaderOf(session, tree);
         MessageName[] blocking = await reader.ReadBlockersAsync(unknown, cancellationToken);
         foreach (MessageName head in blocking)
         {
@@ -672,7 +668,7 @@ internal sealed class ReadyWindow(
         // If the returns znode was written more often than this instance wrote it, another instance may have made messages ready that
         // the window lacks, so reset. This check can miss such a write, because _returnsVersion may include local writes that came after
         // the watcher's read. RefreshAsync requires the numbers to be equal, and catches that case.
-        if (!Knows(update.Client, update.Tail) || unchecked(update.ReturnsVersion - _returnsVersion) > 0)
+        if (!Knows(update.Session, update.Tail) || unchecked(update.ReturnsVersion - _returnsVersion) > 0)
         {
             Reset();
         }
@@ -686,7 +682,7 @@ internal sealed class ReadyWindow(
         _isFromIndex = false;
     }
 
-    private void Reset(ZooKeeperClient? client, Stat? returns)
+    private void Reset(StoreSession? session, Stat? returns)
     {
         indexWatcher.OnWindowReset();
         ClearFirstDeliveries();
@@ -696,7 +692,7 @@ internal sealed class ReadyWindow(
         }
 
         Array.Clear(_next);
-        _client = client;
+        _session = session;
         Tail = null;
         _returnsVersion = returns?.Version ?? 0;
         _returnsZxid = returns?.ModifiedZxid ?? 0;

@@ -5,6 +5,7 @@ using LockService.Recipes.Queues.Telemetry;
 using LockService.Store;
 using LockService.Store.Commit;
 using LockService.Store.Instances;
+using LockService.Store.Reads;
 using LockService.Store.Turns;
 using LockService.ZooKeeper;
 
@@ -111,7 +112,7 @@ internal sealed class EnqueueWriter(
         CancellationToken cancellationToken
     )
     {
-        NodeData?[] nodes = await reader.GetDataAsync(paths, latest: true, cancellationToken);
+        NodeData?[] nodes = await reader.Session.GetDataAsync(paths, Freshness.Latest, cancellationToken);
         return await Task.WhenAll(paths.Zip(nodes, InterpretAsync));
 
         async Task<StoredDeduplicationKey?> InterpretAsync(string path, NodeData? node)

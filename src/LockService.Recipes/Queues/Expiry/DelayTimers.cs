@@ -5,6 +5,7 @@ using LockService.Recipes.Queues.Transitions;
 using LockService.Store;
 using LockService.Store.Background;
 using LockService.Store.Instances;
+using LockService.Store.Reads;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Queues.Expiry;
@@ -134,7 +135,7 @@ internal sealed class DelayTimers : IAsyncDisposable
     {
         try
         {
-            await _store.ReadAsync((client, token) => TryMakeReadyAsync(client, path, version, token), _alarm.Stopping);
+            await _store.Znodes.InSessionAsync((session, token) => TryMakeReadyAsync(session, path, version, token), _alarm.Stopping);
             lock (_gate)
             {
                 _timed.TryRemove(new(path, version));
@@ -156,11 +157,11 @@ internal sealed class DelayTimers : IAsyncDisposable
     }
 
     /// <summary>Makes a delayed message ready, if its delivery znode still has the given version.</summary>
-    private async Task<bool> TryMakeReadyAsync(ZooKeeperClient client, string path, int version, CancellationToken cancellationToken)
+    private async Task<bool> TryMakeReadyAsync(StoreSession session, string path, int version, CancellationToken cancellationToken)
     {
         // Sync first, because a short delay can elapse before this session's server has seen the write that started it.
-        Task sync = client.SyncAsync(path, cancellationToken);
-        var finding = _store.FindDeliveryAsync(client, path, version, DeliveryState.Delayed, cancellationToken);
+        Task sync = session.Direct.CatchUpAsync(Freshness.Leader, cancellationToken);
+        var finding = _store.FindDeliveryAsync(session, path, version, DeliveryState.Delayed, cancellationToken);
         await Task.WhenAll(sync, finding);
         if (await finding is not (VersionedTail tail, VersionedDelivery delayed))
         {
@@ -185,9 +186,13 @@ internal sealed class DelayTimers : IAsyncDisposable
         {
             try
             {
-                // Sync first (latest: true). A lagging server might not have a new znode yet, and the znode's timer would then be dropped
+                // Sync first (Freshness.Latest). A lagging server might not have a new znode yet, and the znode's timer would then be dropped
                 // as obsolete.
-                NodeData?[] nodes = await _store.GetDataAsync(Array.ConvertAll(chunk, delay => delay.Path), latest: true, _alarm.Stopping);
+                NodeData?[] nodes = await _store.Znodes.GetDataAsync(
+                    Array.ConvertAll(chunk, delay => delay.Path),
+                    Freshness.Latest,
+                    _alarm.Stopping
+                );
                 obsolete.UnionWith(chunk.Where((delay, i) => nodes[i]?.Stat.Version != delay.Version));
             }
             catch (Exception e)

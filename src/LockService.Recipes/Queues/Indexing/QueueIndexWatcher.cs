@@ -52,7 +52,7 @@ internal sealed class QueueIndexWatcher(TtlTimers ttls, QueueStore store, Backgr
     }
 
     /// <summary>Opens the index, unless it is already open or is suspended.</summary>
-    internal async Task OpenAsync(ZooKeeperClient client, VersionedTail tail, CancellationToken cancellationToken)
+    internal async Task OpenAsync(StoreSession session, VersionedTail tail, CancellationToken cancellationToken)
     {
         lock (_gate)
         {
@@ -62,10 +62,10 @@ internal sealed class QueueIndexWatcher(TtlTimers ttls, QueueStore store, Backgr
             }
         }
 
-        var index = new QueueIndex(store.ReaderOf(client, tail.Tree), tail.Tree, ttls);
+        var index = new QueueIndex(store.ReaderOf(session, tail.Tree), tail.Tree, ttls);
 
         // A bounded buffer discards its events before it reports the gap, and in between the index would seem current.
-        PersistentWatch watch = await client.AddWatchAsync(tail.Tree.Backlog, bufferSize: int.MaxValue, cancellationToken);
+        PersistentWatch watch = await session.WatchTreeAsync(tail.Tree.Backlog, cancellationToken, bufferSize: int.MaxValue);
         try
         {
             await index.LoadAsync(tail.Record.HasTtl, cancellationToken);
@@ -78,7 +78,7 @@ internal sealed class QueueIndexWatcher(TtlTimers ttls, QueueStore store, Backgr
 
         lock (_gate)
         {
-            _open = new OpenIndex(client, watch, index, Deadline.After(s_maxAge, clock));
+            _open = new OpenIndex(session, watch, index, Deadline.After(s_maxAge, clock));
         }
 
         background.Start("indexing a queue", () => FollowAsync(watch));
@@ -86,13 +86,13 @@ internal sealed class QueueIndexWatcher(TtlTimers ttls, QueueStore store, Backgr
 
     /// <summary>Applies the buffered events, and then runs <paramref name="use"/>, during which no event is applied.</summary>
     /// <returns>False if no index is open for this session and this incarnation of the queue.</returns>
-    internal async Task<bool> TryUseAsync(ZooKeeperClient client, QueueTree tree, Func<QueueIndex, Task> use)
+    internal async Task<bool> TryUseAsync(StoreSession session, QueueTree tree, Func<QueueIndex, Task> use)
     {
         QueueIndex index;
         lock (_gate)
         {
             ApplyEvents();
-            if (_open?.Client != client || _open.Watch.Path != tree.Backlog)
+            if (_open?.Session != session || _open.Watch.Path != tree.Backlog)
             {
                 Close();
                 return false;
@@ -167,5 +167,5 @@ internal sealed class QueueIndexWatcher(TtlTimers ttls, QueueStore store, Backgr
         }
     }
 
-    private sealed record OpenIndex(ZooKeeperClient Client, PersistentWatch Watch, QueueIndex Index, Deadline ValidUntil);
+    private sealed record OpenIndex(StoreSession Session, PersistentWatch Watch, QueueIndex Index, Deadline ValidUntil);
 }

@@ -1,5 +1,6 @@
 using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
+using LockService.Store.Reads;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Queues.Listing;
@@ -39,7 +40,7 @@ internal sealed class BlockedGroupSearch(GroupIdCache groupIds)
         SegmentName[] unlisted = [.. segments.Except(survey.Heads.Keys)];
         if (unlisted.Sum(segment => sizes.Of(QueueFolder.Dead, segment)) >= ManyDeadLetters)
         {
-            NodeData?[] shards = await reader.GetDataAsync(survey.GroupShards, latest: false, cancellationToken);
+            NodeData?[] shards = await reader.Session.GetDataAsync(survey.GroupShards, Freshness.Session, cancellationToken);
             if (!shards.Any(shard => shard?.Stat.ChildCount > 0))
             {
                 return [];

@@ -30,15 +30,15 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, DeliveryE
         int limit,
         CancellationToken cancellationToken
     ) =>
-        store.ReadAsync(
-            async (client, token) =>
+        store.Znodes.InSessionAsync(
+            async (session, token) =>
             {
-                if (await store.FindAsync(client, name, latest: true, token) is not var (tree, _))
+                if (await store.FindAsync(session, name, Freshness.Latest, token) is not var (tree, _))
                 {
                     return null;
                 }
 
-                QueueReader reader = store.ReaderOf(client, tree);
+                QueueReader reader = store.ReaderOf(session, tree);
                 string? group = groupId is null ? null : MessageName.GroupOf(groupId);
                 MessageName? last = DeliveryId.MessageOf(tree.Incarnation, after);
                 (List<ListedMessage> found, string? next) = await ReadPageAsync(reader, tree, state, group, last, limit, token);
@@ -55,10 +55,10 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, DeliveryE
     /// <summary>Reads one message. The result reflects every change that was acknowledged before the call.</summary>
     /// <returns>Null if the message or the queue does not exist.</returns>
     internal Task<ListedMessage?> FindAsync(string name, string messageId, CancellationToken cancellationToken) =>
-        store.ReadAsync(
-            async (client, token) =>
+        store.Znodes.InSessionAsync(
+            async (session, token) =>
             {
-                if (await store.FindAsync(client, name, latest: true, token) is not (QueueTree tree, _))
+                if (await store.FindAsync(session, name, Freshness.Latest, token) is not (QueueTree tree, _))
                 {
                     return null;
                 }
@@ -68,7 +68,7 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, DeliveryE
                     return null;
                 }
 
-                QueueReader reader = store.ReaderOf(client, tree);
+                QueueReader reader = store.ReaderOf(session, tree);
                 List<ListedMessage> found = await ReadAsync(reader, tree, [message], state: null, skipsUnreadable: false, token);
                 return (await WithBlockerAsync(reader, tree, found, token)).SingleOrDefault();
             },
@@ -111,7 +111,11 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, DeliveryE
             return messages;
         }
 
-        NodeData?[] marker = await reader.GetDataAsync([tree.Node(QueueFolder.Dead, blocker)], latest: false, cancellationToken);
+        NodeData?[] marker = await reader.Session.GetDataAsync(
+            [tree.Node(QueueFolder.Dead, blocker)],
+            Freshness.Session,
+            cancellationToken
+        );
         string? deadLetter = marker[0] is null ? null : DeliveryId.MessageId(tree.Incarnation, blocker);
         return messages.ConvertAll(message => IsWaiting(message) ? message with { BlockedBy = deadLetter } : message);
 

@@ -1,6 +1,8 @@
 using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
+using LockService.Store;
 using LockService.Store.Background;
+using LockService.Store.Reads;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Queues.Listing;
@@ -10,13 +12,13 @@ namespace LockService.Recipes.Queues.Listing;
 /// Delayed messages become due out of order, so the search continues up to the first message that was neither delayed nor postponed. If it
 /// reaches its limits before that, the result can be too late, but never too early.
 /// </remarks>
-/// <param name="client">The session.</param>
+/// <param name="session">The session.</param>
 /// <param name="reader">The queue's reader.</param>
 /// <param name="survey">The queue's directories.</param>
 /// <param name="savesReads">
 /// Whether to try the first message alone, which usually ends the search but otherwise costs a round trip. That suits a page of queues.
 /// </param>
-internal sealed class OldestMessageSearch(ZooKeeperClient client, QueueReader reader, QueueSurvey survey, bool savesReads)
+internal sealed class OldestMessageSearch(StoreSession session, QueueReader reader, QueueSurvey survey, bool savesReads)
 {
     /// <summary>The number of due messages to examine in a segment, separately for the retrying messages and for the others.</summary>
     private const int MaxSearchedMessages = 16;
@@ -105,7 +107,7 @@ internal sealed class OldestMessageSearch(ZooKeeperClient client, QueueReader re
         MessageName[] ends = [.. names.Take(1).Union(names.TakeLast(1))];
         foreach (MessageName name in ends.Where(name => !_stats.ContainsKey(name)))
         {
-            _stats.Add(name, client.ExistsAsync(survey.Tree.Message(name), cancellationToken).MayBeAbandoned());
+            _stats.Add(name, session.Direct.ExistsAsync(survey.Tree.Message(name), Freshness.Session, cancellationToken).MayBeAbandoned());
         }
 
         return [.. ends.Select(name => _stats[name])];

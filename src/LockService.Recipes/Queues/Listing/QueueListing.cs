@@ -6,8 +6,6 @@ using LockService.Store;
 using LockService.Store.Background;
 using LockService.Store.Instances;
 using LockService.Store.Reads;
-using LockService.Store.Sessions;
-using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Queues.Listing;
 
@@ -19,7 +17,6 @@ internal sealed class QueueListing(
     TtlTimers ttls,
     QueueStore store,
     BlockedGroupSearch blockedGroups,
-    BatchedReads reads,
     DirectoryIndexes indexes,
     UnreadableDataLogger unreadable,
     SharedClock sharedClock,
@@ -35,21 +32,21 @@ internal sealed class QueueListing(
     /// <param name="cancellationToken">Cancels the operation.</param>
     /// <returns>Null if the queue does not exist.</returns>
     internal Task<QueueState?> ReadAsync(string name, QueueTree? cached, CancellationToken cancellationToken) =>
-        store.ReadAsync((client, token) => ReadOneAsync(client, name, cached, token), cancellationToken);
+        store.Znodes.InSessionAsync((session, token) => ReadOneAsync(session, name, cached, token), cancellationToken);
 
     /// <summary>Reads a page of queues, sorted by name, after a sync.</summary>
     internal Task<Page<QueueState>> ReadAsync(PageRequest page, CancellationToken cancellationToken) =>
-        store.ReadAsync(
-            (client, token) =>
+        store.Znodes.InSessionAsync(
+            (session, token) =>
                 page.ReadAsync(
                     indexes,
-                    client,
+                    session,
                     QueueTree.Pointers(store.Root),
                     names =>
                         names
                             .Chunk(page.ReadAtOnce)
                             .ToAsyncEnumerable()
-                            .SelectMany((chunk, stop) => ReadManyAsync(client, chunk, page, stop)),
+                            .SelectMany((chunk, stop) => ReadManyAsync(session, chunk, page, stop)),
                     queue => queue.Name,
                     token
                 ),
@@ -60,30 +57,25 @@ internal sealed class QueueListing(
     /// <remarks>Each step has a long deadline, because no client waits for it, and a sweep starts again after a timeout.</remarks>
     internal async IAsyncEnumerable<IEnumerable<QueueState>> ReadAllAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        IReadOnlyList<string> nodes = await store.GetNamesAsync(QueueTree.Pointers(store.Root), cancellationToken);
+        IReadOnlyList<string> nodes = await store.Znodes.ScanNamesAsync(QueueTree.Pointers(store.Root), cancellationToken);
         foreach (string[] names in nodes.Select(ResourceName.OfNode).Where(ResourceName.IsValid).Chunk(SweptAtOnce))
         {
-            yield return await store.ReadAsync(
-                (client, token) => ReadManyAsync(client, names, page: null, token).AsTask(),
-                Deadline.After(SessionManager.LargeReplyTimeout, clock),
+            yield return await store.Znodes.InSessionAsync(
+                (session, token) => ReadManyAsync(session, names, page: null, token).AsTask(),
+                Deadline.After(ZnodeStore.LargeReplyTimeout, clock),
                 cancellationToken
             );
         }
     }
 
-    private async Task<QueueState?> ReadOneAsync(
-        ZooKeeperClient client,
-        string name,
-        QueueTree? cached,
-        CancellationToken cancellationToken
-    )
+    private async Task<QueueState?> ReadOneAsync(StoreSession session, string name, QueueTree? cached, CancellationToken cancellationToken)
     {
-        var plan = new ReadPlan(reads, client);
+        var plan = session.NewPlan();
         QueueSurvey? survey = null;
         PlanPointer(plan, name, found => survey = found);
         QueueSurvey? guess = cached is { } tree ? new QueueSurvey(tree) : null;
         guess?.PlanOutline(plan);
-        await plan.RunAsync(cancellationToken, ReadBarrier.Latest);
+        await plan.RunAsync(cancellationToken, Freshness.Latest);
         if (survey is null)
         {
             return null;
@@ -101,7 +93,7 @@ internal sealed class QueueListing(
 
         if (survey.Tail is null)
         {
-            return await ReadAgainAsync(client, name, cancellationToken);
+            return await ReadAgainAsync(session, name, cancellationToken);
         }
 
         survey.PlanSizes(plan, guessesHeads: true);
@@ -109,30 +101,30 @@ internal sealed class QueueListing(
         await plan.RunAsync(cancellationToken);
         survey.PlanHeads(plan);
         await plan.RunAsync(cancellationToken);
-        return await CompleteAsync(client, survey, isAlone: true, cancellationToken);
+        return await CompleteAsync(session, survey, isAlone: true, cancellationToken);
     }
 
     /// <summary>Reads a queue whose tail was not found. It was deleted, was created again, or is damaged.</summary>
     /// <exception cref="UnreadableDataException">The queue is damaged.</exception>
-    private async Task<QueueState?> ReadAgainAsync(ZooKeeperClient client, string name, CancellationToken cancellationToken)
+    private async Task<QueueState?> ReadAgainAsync(StoreSession session, string name, CancellationToken cancellationToken)
     {
-        if (await store.FindAsync(client, name, latest: false, cancellationToken) is not var (tree, _))
+        if (await store.FindAsync(session, name, Freshness.Session, cancellationToken) is not var (tree, _))
         {
             return null;
         }
 
-        return await ReadOneAsync(client, name, tree, cancellationToken);
+        return await ReadOneAsync(session, name, tree, cancellationToken);
     }
 
     /// <summary>Reads several queues. A damaged queue is reported and left out, so that it does not fail the whole list.</summary>
     private async ValueTask<IEnumerable<QueueState>> ReadManyAsync(
-        ZooKeeperClient client,
+        StoreSession session,
         string[] names,
         PageRequest? page,
         CancellationToken cancellationToken
     )
     {
-        var plan = new ReadPlan(reads, client);
+        var plan = session.NewPlan();
         List<QueueSurvey> surveys = [];
         foreach (string name in names)
         {
@@ -162,10 +154,10 @@ internal sealed class QueueListing(
             {
                 if (survey.Tail is null)
                 {
-                    return await ReadAgainAsync(client, survey.Tree.Name, cancellationToken);
+                    return await ReadAgainAsync(session, survey.Tree.Name, cancellationToken);
                 }
 
-                return await CompleteAsync(client, survey, isAlone: false, cancellationToken);
+                return await CompleteAsync(session, survey, isAlone: false, cancellationToken);
             }
             catch (UnreadableDataException e) when (e.Znode is not null)
             {
@@ -188,7 +180,7 @@ internal sealed class QueueListing(
 
     /// <summary>Finds the oldest message of a surveyed queue. For a queue that is read alone, also finds the blocked groups.</summary>
     private async Task<QueueState> CompleteAsync(
-        ZooKeeperClient client,
+        StoreSession session,
         QueueSurvey survey,
         bool isAlone,
         CancellationToken cancellationToken
@@ -197,13 +189,13 @@ internal sealed class QueueListing(
         QueueTree tree = survey.Tree;
         TailRecord record = TailRecord.TryParse(survey.Tail!.Data)
             ?? throw new UnreadableDataException(TailRecord.UnreadableError) { Znode = tree.Tail };
-        QueueReader reader = store.ReaderOf(client, tree);
+        QueueReader reader = store.ReaderOf(session, tree);
         long now = await ttls.ObserveAsync(tree, survey.Heads.Values.SelectMany(head => head.On(QueueFolder.Messages)), cancellationToken);
         Task<OldestMessageSearch[]> searching = Task.WhenAll(
                 survey
                     .Segments.GroupBy(segment => segment.Priority)
                     .Select(priority =>
-                        new OldestMessageSearch(client, reader, survey, savesReads: !isAlone).RunAsync(
+                        new OldestMessageSearch(session, reader, survey, savesReads: !isAlone).RunAsync(
                             survey.SelectDue(priority),
                             now,
                             cancellationToken

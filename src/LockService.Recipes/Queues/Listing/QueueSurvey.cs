@@ -26,7 +26,7 @@ internal sealed class QueueSurvey(QueueTree tree)
     /// <summary>The segments, in delivery order.</summary>
     internal SegmentName[] Segments { get; private set; } = [];
 
-    /// <summary>The time of the last acknowledgement or change of <see cref="QueueTree.PauseVersion"/>, in Unix milliseconds.</summary>
+    /// <summary>The time of the last acknowledgement or change of <see cref="QueueTree.DeliveryRulesVersion"/>, in Unix milliseconds.</summary>
     internal long RestartedAtMs { get; private set; }
 
     /// <summary>The zxid of the latest change of a message's state that the <see cref="Sizes"/> include.</summary>
@@ -50,7 +50,7 @@ internal sealed class QueueSurvey(QueueTree tree)
             Segments = [.. names.Select(SegmentName.Parse).OfType<SegmentName>().Order(SegmentName.DeliveryOrder)]
         );
         plan.GetData(tree.LastAck, lastAck => RestartedAtMs = Math.Max(RestartedAtMs, lastAck.Stat.ModifiedAt));
-        plan.GetData(tree.PauseVersion, deliveries =>
+        plan.GetData(tree.DeliveryRulesVersion, deliveries =>
         {
             RestartedAtMs = Math.Max(RestartedAtMs, deliveries.Stat.ModifiedAt);
             _hasDeliveries = deliveries.Stat.ChildCount > 0;

@@ -6,9 +6,8 @@ using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Queues.Reading;
 
-/// <summary>Reads the znodes of one queue on one session, through <see cref="BatchedReads"/> and by default without a sync.</summary>
-internal sealed class QueueReader(BatchedReads reads, UnreadableDataLogger unreadable, ZooKeeperClient client, QueueTree tree)
-    : IRetryReader
+/// <summary>Lists and parses the znodes of one queue, on one session and with <see cref="Freshness.Session"/>.</summary>
+internal sealed class QueueReader(StoreSession session, QueueTree tree, UnreadableDataLogger unreadable) : IRetryReader
 {
     /// <summary>The number of directories whose sizes are read in one request.</summary>
     private const int SizesAtOnce = 500;
@@ -18,9 +17,7 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableDataLogger unrea
 
     private static readonly QueueFolder[] s_all = Enum.GetValues<QueueFolder>();
 
-    /// <inheritdoc cref="BatchedReads.GetDataAsync(ZooKeeperClient, IReadOnlyList{string}, bool, CancellationToken, int)"/>
-    internal Task<NodeData?[]> GetDataAsync(IReadOnlyList<string> paths, bool latest, CancellationToken cancellationToken) =>
-        reads.GetDataAsync(client, paths, latest, cancellationToken);
+    internal StoreSession Session => session;
 
     /// <summary>Reads the znodes of messages; null for each that does not exist.</summary>
     internal Task<NodeData?[]> ReadBodiesAsync(IEnumerable<MessageName> names, CancellationToken cancellationToken) =>
@@ -33,7 +30,7 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableDataLogger unrea
     /// <summary>Lists the segments of a folder in delivery order.</summary>
     internal async Task<SegmentName[]> ListAsync(QueueFolder folder, CancellationToken cancellationToken)
     {
-        DirectoryListing? listed = await reads.ListAsync(client, tree.Folder(folder), latest: false, cancellationToken);
+        DirectoryListing? listed = await session.ListAsync(tree.Folder(folder), Freshness.Session, cancellationToken);
         return [.. (listed?.Names ?? []).Select(SegmentName.Parse).OfType<SegmentName>().Order(SegmentName.DeliveryOrder)];
     }
 
@@ -54,7 +51,7 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableDataLogger unrea
         foreach ((QueueFolder Folder, SegmentName Segment)[] chunk in directories.Chunk(SizesAtOnce))
         {
             string[] paths = [.. chunk.Select(directory => tree.Segment(directory.Folder, directory.Segment))];
-            NodeData?[] found = await reads.GetDataAsync(client, paths, latest: false, cancellationToken);
+            NodeData?[] found = await session.GetDataAsync(paths, Freshness.Session, cancellationToken);
             for (int i = 0; i < chunk.Length; i++)
             {
                 if (found[i] is { } directory)
@@ -70,18 +67,18 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableDataLogger unrea
     public async Task<MessageName[]> ListRetriesAsync(SegmentName segment, CancellationToken cancellationToken)
     {
         string path = tree.Segment(QueueFolder.Retryable, segment);
-        DirectoryListing? listed = await reads.ListAsync(client, path, latest: false, cancellationToken);
+        DirectoryListing? listed = await session.ListAsync(path, Freshness.Session, cancellationToken);
         return [.. MessageName.ParseAll(listed?.Names)];
     }
 
     /// <summary>Lists the digests of the blocked groups.</summary>
     internal async Task<List<string>> ListBlockedGroupsAsync(CancellationToken cancellationToken)
     {
-        DirectoryListing? shards = await reads.ListAsync(client, tree.Groups, latest: false, cancellationToken);
+        DirectoryListing? shards = await session.ListAsync(tree.Groups, Freshness.Session, cancellationToken);
         List<string> groups = [];
         foreach (string[] paths in (shards?.Names ?? []).Select(shard => $"{tree.Groups}/{shard}").Chunk(ShardsAtOnce))
         {
-            DirectoryListing?[] found = await reads.ListAsync(client, paths, latest: false, cancellationToken);
+            DirectoryListing?[] found = await session.ListAsync(paths, Freshness.Session, cancellationToken);
             groups.AddRange(found.SelectMany(shard => shard?.Names ?? []));
         }
 
@@ -91,7 +88,7 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableDataLogger unrea
     /// <summary>Finds the messages that block the groups of the given messages, each of which must have a group.</summary>
     internal async Task<MessageName[]> ReadBlockersAsync(IEnumerable<MessageName> names, CancellationToken cancellationToken)
     {
-        NodeData?[] groups = await GetDataAsync([.. names.Select(tree.Group)], latest: false, cancellationToken);
+        NodeData?[] groups = await session.GetDataAsync([.. names.Select(tree.Group)], Freshness.Session, cancellationToken);
         return [.. MessageName.ParseAll(groups.OfType<NodeData>().Select(group => Encoding.ASCII.GetString(group.Data.Span)))];
     }
 
@@ -99,7 +96,7 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableDataLogger unrea
     internal async Task<SegmentContent> ReadAsync(SegmentName segment, CancellationToken cancellationToken)
     {
         string[] paths = [.. s_all.Select(folder => tree.Segment(folder, segment))];
-        DirectoryListing?[] found = await reads.ListAsync(client, paths, latest: false, cancellationToken);
+        DirectoryListing?[] found = await session.ListAsync(paths, Freshness.Session, cancellationToken);
         return new SegmentContent([.. found.Select(directory => MessageName.ParseAll(directory?.Names).ToHashSet())]);
     }
 
@@ -112,7 +109,7 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableDataLogger unrea
         CancellationToken cancellationToken
     )
     {
-        var plan = new ReadPlan(reads, client);
+        var plan = session.NewPlan();
         SegmentContent[] contents =
         [
             .. segments.Select(segment =>
@@ -183,10 +180,9 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableDataLogger unrea
 
             // The message is not stored under this id, but a priority change may have given it a new one. Read the current id from the
             // forwarding znode and check again, until the id stops changing.
-            NodeData?[] nodes = await reads.GetDataAsync(
-                client,
+            NodeData?[] nodes = await session.GetDataAsync(
                 [Deduplication.PathOfMoved(tree, messageId)],
-                latest: false,
+                Freshness.Session,
                 cancellationToken
             );
             moved = nodes[0] is { } node ? ParseKey(node).MessageId : null;
@@ -197,7 +193,7 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableDataLogger unrea
 
     private async Task<NodeData?[]> ReadBySizeAsync((string Path, int Bytes)[] znodes, CancellationToken cancellationToken)
     {
-        var plan = new ReadPlan(reads, client);
+        var plan = session.NewPlan();
         var found = new NodeData?[znodes.Length];
         foreach ((int index, (string path, int bytes)) in znodes.Index())
         {
@@ -219,7 +215,7 @@ internal sealed class QueueReader(BatchedReads reads, UnreadableDataLogger unrea
             return false;
         }
 
-        if (await client.ExistsAsync(tree.Message(name), cancellationToken) is null)
+        if (await session.Direct.ExistsAsync(tree.Message(name), Freshness.Session, cancellationToken) is null)
         {
             return false;
         }

@@ -6,72 +6,38 @@ using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Queues.Reading;
 
-/// <summary>Finds queues and reads their znodes. Thread-safe.</summary>
-/// <remarks>
-/// A method that takes a <see cref="ZooKeeperClient"/> makes one attempt on that session. The others retry transient failures, until the
-/// given deadline or one that starts with the call (<see cref="StoreClient"/>).
-/// </remarks>
-internal sealed class QueueStore(
-    StoreClient store,
-    BatchedReads reads,
-    UnreadableDataLogger unreadable,
-    CoordinationOptions options,
-    TimeProvider clock
-)
+/// <summary>Finds queues, and creates their readers. Thread-safe.</summary>
+internal sealed class QueueStore(ZnodeStore store, UnreadableDataLogger unreadable, CoordinationOptions options)
 {
+    internal ZnodeStore Znodes => store;
+
     internal string Root => options.Root;
 
-    /// <summary>The deadline for ZooKeeper calls that start now.</summary>
-    internal Deadline NewDeadline() => Deadline.After(options.StoreDeadline, clock);
+    internal QueueReader ReaderOf(StoreSession session, QueueTree tree) => new(session, tree, unreadable);
 
-    internal QueueReader ReaderOf(ZooKeeperClient client, QueueTree tree) => new(reads, unreadable, client, tree);
-
-    internal Task<T> ReadAsync<T>(Func<ZooKeeperClient, CancellationToken, Task<T>> read, Deadline deadline) =>
-        store.RunWithRetriesAsync(read, deadline);
-
-    internal Task<T> ReadAsync<T>(Func<ZooKeeperClient, CancellationToken, Task<T>> read, CancellationToken cancellationToken) =>
-        store.RunWithRetriesAsync(read, cancellationToken);
-
-    internal Task<T> ReadAsync<T>(
-        Func<ZooKeeperClient, CancellationToken, Task<T>> read,
-        Deadline deadline,
-        CancellationToken cancellationToken
-    ) => store.RunWithRetriesAsync(read, deadline, cancellationToken);
-
+    /// <summary>Runs reads of one queue in a session of the <see cref="ZnodeStore"/>, with its retries.</summary>
     internal Task<T> ReadAsync<T>(QueueTree tree, Func<QueueReader, CancellationToken, Task<T>> read, Deadline deadline) =>
-        store.RunWithRetriesAsync((client, token) => read(ReaderOf(client, tree), token), deadline);
+        store.InSessionAsync((session, token) => read(ReaderOf(session, tree), token), deadline);
 
     internal Task<T> ReadAsync<T>(
         QueueTree tree,
         Func<QueueReader, CancellationToken, Task<T>> read,
-        CancellationToken cancellationToken
-    ) => store.RunWithRetriesAsync((client, token) => read(ReaderOf(client, tree), token), cancellationToken);
-
-    /// <inheritdoc cref="QueueReader.GetDataAsync"/>
-    internal Task<NodeData?[]> GetDataAsync(IReadOnlyList<string> paths, bool latest, Deadline deadline) =>
-        store.RunWithRetriesAsync((client, token) => reads.GetDataAsync(client, paths, latest, token), deadline);
-
-    /// <inheritdoc cref="QueueReader.GetDataAsync"/>
-    internal Task<NodeData?[]> GetDataAsync(IReadOnlyList<string> paths, bool latest, CancellationToken cancellationToken) =>
-        store.RunWithRetriesAsync((client, token) => reads.GetDataAsync(client, paths, latest, token), cancellationToken);
-
-    /// <inheritdoc cref="StoreClient.GetNamesAsync"/>
-    internal Task<IReadOnlyList<string>> GetNamesAsync(string path, CancellationToken cancellationToken) =>
-        store.GetNamesAsync(path, cancellationToken);
+        CancellationToken cancellationToken = default
+    ) => store.InSessionAsync((session, token) => read(ReaderOf(session, tree), token), cancellationToken);
 
     /// <summary>Finds a queue by its name.</summary>
     /// <returns>The queue's paths and its tail znode; null if the queue does not exist.</returns>
     /// <exception cref="UnreadableDataException">The pointer is unreadable, or names an incarnation that has no tail.</exception>
     internal async Task<(QueueTree Tree, NodeData Tail)?> FindAsync(
-        ZooKeeperClient client,
+        StoreSession session,
         string name,
-        bool latest,
+        Freshness freshness,
         CancellationToken cancellationToken
     )
     {
         var pointer = new QueueTree(Root, name, "");
         QueueTree? withoutTail = null;
-        while (await reads.GetDataAsync(client, [pointer.Pointer], latest, cancellationToken) is [{ } incarnation])
+        while (await session.GetDataAsync([pointer.Pointer], freshness, cancellationToken) is [{ } incarnation])
         {
             QueueTree tree = pointer.Follow(incarnation.Data.Span)
                 ?? throw UnreadableDataException.UnreadableRecord("a queue", pointer.Pointer);
@@ -82,7 +48,7 @@ internal sealed class QueueStore(
                 throw tree.Damaged(tree.Tail);
             }
 
-            if (await reads.GetDataAsync(client, [tree.Tail], latest: false, cancellationToken) is [{ } tail])
+            if (await session.GetDataAsync([tree.Tail], Freshness.Session, cancellationToken) is [{ } tail])
             {
                 return (tree, tail);
             }
@@ -97,7 +63,7 @@ internal sealed class QueueStore(
     /// <summary>Reads the delivery znode whose lease or delay has elapsed, together with its queue.</summary>
     /// <returns>Null if the znode no longer has the given version and state, or if the queue has been deleted.</returns>
     internal async Task<(VersionedTail Tail, VersionedDelivery Delivery)?> FindDeliveryAsync(
-        ZooKeeperClient client,
+        StoreSession session,
         string path,
         int version,
         DeliveryState state,
@@ -106,7 +72,7 @@ internal sealed class QueueStore(
     {
         (QueueTree tree, MessageName name) = QueueTree.OfDelivery(Root, path);
         ReadBatch batch = new ReadBatch().GetData(path).GetData(tree.Tail).GetData(tree.Backlog);
-        ReadBatchResult read = await client.ReadAsync(batch, cancellationToken);
+        ReadBatchResult read = await session.Direct.ReadAsync(batch, Freshness.Session, cancellationToken);
         VersionedDelivery? delivery = VersionedDelivery.From(name, read.Data(0));
         if (delivery?.Version != version || delivery.Record.State != state)
         {

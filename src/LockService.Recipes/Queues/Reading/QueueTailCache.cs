@@ -1,5 +1,6 @@
 using LockService.Recipes.Queues.Storage;
 using LockService.Store;
+using LockService.Store.Reads;
 using LockService.ZooKeeper;
 
 namespace LockService.Recipes.Queues.Reading;
@@ -45,7 +46,7 @@ internal sealed class QueueTailCache(string name, QueueStore store)
             return;
         }
 
-        NodeData?[] nodes = await store.GetDataAsync([cached.Tree.Tail], latest: false, deadline);
+        NodeData?[] nodes = await store.Znodes.GetDataAsync([cached.Tree.Tail], Freshness.Session, deadline);
         if (nodes is [{ } tail])
         {
             Update(cached.Tree, tail);
@@ -66,17 +67,17 @@ internal sealed class QueueTailCache(string name, QueueStore store)
 
     /// <summary>Returns the cached tail, and reads the tail only if none is cached.</summary>
     /// <returns>Null if the queue does not exist.</returns>
-    internal async ValueTask<VersionedTail?> GetOrFindAsync(ZooKeeperClient client, CancellationToken cancellationToken)
+    internal async ValueTask<VersionedTail?> GetOrFindAsync(StoreSession session, CancellationToken cancellationToken)
     {
         if (Tail is { } cached)
         {
             return cached;
         }
 
-        return await ReadAndCacheAsync(client, cancellationToken);
+        return await ReadAndCacheAsync(session, cancellationToken);
     }
 
-    /// <inheritdoc cref="GetOrFindAsync(ZooKeeperClient, CancellationToken)"/>
+    /// <inheritdoc cref="GetOrFindAsync(StoreSession, CancellationToken)"/>
     internal async ValueTask<VersionedTail?> GetOrFindAsync(Deadline deadline)
     {
         if (Tail is { } cached)
@@ -89,10 +90,10 @@ internal sealed class QueueTailCache(string name, QueueStore store)
 
     /// <summary>Reads and caches the tail. The read is linearizable.</summary>
     /// <returns>Null if the queue does not exist.</returns>
-    internal async Task<VersionedTail?> ReadAndCacheAsync(ZooKeeperClient client, CancellationToken cancellationToken)
+    internal async Task<VersionedTail?> ReadAndCacheAsync(StoreSession session, CancellationToken cancellationToken)
     {
         VersionedTail? before = Tail;
-        if (await store.FindAsync(client, name, latest: true, cancellationToken) is var (tree, tail))
+        if (await store.FindAsync(session, name, Freshness.Latest, cancellationToken) is var (tree, tail))
         {
             var found = VersionedTail.From(tree, tail);
             Update(found);
@@ -103,6 +104,6 @@ internal sealed class QueueTailCache(string name, QueueStore store)
         return null;
     }
 
-    /// <inheritdoc cref="ReadAndCacheAsync(ZooKeeperClient, CancellationToken)"/>
-    internal Task<VersionedTail?> ReadAndCacheAsync(Deadline deadline) => store.ReadAsync(ReadAndCacheAsync, deadline);
+    /// <inheritdoc cref="ReadAndCacheAsync(StoreSession, CancellationToken)"/>
+    internal Task<VersionedTail?> ReadAndCacheAsync(Deadline deadline) => store.Znodes.InSessionAsync(ReadAndCacheAsync, deadline);
 }

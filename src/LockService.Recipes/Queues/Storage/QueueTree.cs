@@ -49,7 +49,7 @@ internal readonly record struct QueueTree(string Root, string Name, string Incar
     /// outdated tail. Checking the tail's version instead would conflict with every enqueue. The <c>deliveries</c> directory doubles as
     /// this znode.
     /// </summary>
-    internal string PauseVersion => Folder(QueueFolder.Deliveries);
+    internal string DeliveryRulesVersion => Folder(QueueFolder.Deliveries);
 
     /// <summary>
     /// The znode whose version counts the writes that enqueued a message with a priority above 0. Only such a message can overtake one that
@@ -143,13 +143,13 @@ internal readonly record struct QueueTree(string Root, string Name, string Incar
     }
 
     /// <summary>
-    /// Starts a write that fails if the queue has been deleted. If the <see cref="TailRecord.PauseVersion"/> that the caller has read is
+    /// Starts a write that fails if the queue has been deleted. If the <see cref="TailRecord.DeliveryRulesVersion"/> that the caller has read is
     /// given, the write also fails if that version has changed since.
     /// </summary>
-    internal AtomicWrite NewWrite(Action<CommitResult>? onLateCommit = null, int? pauseVersion = null) =>
-        AddCheck(new AtomicWrite(Backlog) { OnLateCommit = onLateCommit }, pauseVersion);
+    internal AtomicWrite NewWrite(Action<CommitResult>? onLateCommit = null, int? rulesVersion = null) =>
+        AddCheck(new AtomicWrite(Backlog) { OnLateCommit = onLateCommit }, rulesVersion);
 
     /// <summary>Adds the check of <see cref="NewWrite"/> to another write.</summary>
-    internal AtomicWrite AddCheck(AtomicWrite write, int? pauseVersion) =>
-        pauseVersion is { } version ? write.Check(PauseVersion, version) : write.Check(Tail, -1);
+    internal AtomicWrite AddCheck(AtomicWrite write, int? rulesVersion) =>
+        rulesVersion is { } version ? write.Check(DeliveryRulesVersion, version) : write.Check(Tail, -1);
 }

@@ -17,7 +17,7 @@ namespace LockService.Recipes.Queues.Storage;
 /// <see cref="AtomicWrite.CreateReplaySafe"/>). Instead, <c>QueueSweep</c> deletes a segment's directories once nothing can be added to
 /// them.
 /// </remarks>
-internal sealed class QueueWriter(CommitPipelines pipelines, StoreClient store, BatchedReads reads, RequestSizeLimit sizeLimit)
+internal sealed class QueueWriter(ZnodeStore store, RequestSizeLimit sizeLimit)
 {
     /// <summary>
     /// The number of cached directories at which the cache is cleared. Each forgotten directory costs at most one failed write.
@@ -45,7 +45,7 @@ internal sealed class QueueWriter(CommitPipelines pipelines, StoreClient store, 
         while (true)
         {
             AtomicWrite write = build();
-            CommitResult result = await pipelines.CommitAsync(write, deadline, cancellationToken);
+            CommitResult result = await store.CommitAsync(write, deadline, cancellationToken);
             if (result.Committed)
             {
                 OnCommitted(write);
@@ -168,10 +168,7 @@ internal sealed class QueueWriter(CommitPipelines pipelines, StoreClient store, 
             return;
         }
 
-        NodeData?[] found = await store.RunWithRetriesAsync(
-            (client, token) => reads.GetDataAsync(client, paths, latest: false, token),
-            deadline
-        );
+        NodeData?[] found = await store.GetDataAsync(paths, Freshness.Session, deadline);
         foreach (string path in paths.Where((_, i) => found[i] is not null))
         {
             Remember(path, exists: true);

@@ -19,9 +19,10 @@ internal sealed record TailRecord : StoredRecord
     [JsonRequired]
     public QueueSettings Settings { get; init; } = QueueSettings.OfNewQueue;
 
-    /// <summary>The version of <see cref="QueueTree.PauseVersion"/>. It is odd while the queue is paused.</summary>
+    /// <summary>The version of <see cref="QueueTree.DeliveryRulesVersion"/>. It is odd while the queue is paused.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public int PauseVersion { get; init; }
+    [JsonPropertyName("pauseVersion")]
+    public int DeliveryRulesVersion { get; init; }
 
     /// <summary>How many writes have enqueued a message with a priority above 0: see <see cref="QueueTree.PriorityVersion"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
@@ -32,7 +33,7 @@ internal sealed record TailRecord : StoredRecord
     public bool HasTtl { get; init; }
 
     /// <summary>Whether deliveries are paused.</summary>
-    internal bool IsPaused => PauseVersion % 2 == 1;
+    internal bool IsPaused => DeliveryRulesVersion % 2 == 1;
 
     /// <summary>How many messages were ever enqueued.</summary>
     internal long Enqueued => Next.Sum();

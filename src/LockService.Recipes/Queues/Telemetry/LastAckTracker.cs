@@ -1,7 +1,7 @@
 using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
-using LockService.Store.Commit;
 using LockService.Store.Instances;
+using LockService.Store.Reads;
 using LockService.Store.Sweeping;
 using LockService.ZooKeeper;
 
@@ -12,7 +12,7 @@ namespace LockService.Recipes.Queues.Telemetry;
 /// An acknowledgement only deletes znodes, which leaves no timestamp, and it must not pay for one. So it is noted in memory, and a sweep
 /// writes <see cref="QueueTree.LastAck"/> once that znode is a minute old. The stored time can thus be off by about a minute.
 /// </remarks>
-internal sealed class LastAckTracker(QueueStore store, CommitPipelines pipelines, SharedClock sharedClock)
+internal sealed class LastAckTracker(QueueStore store, SharedClock sharedClock)
 {
     private const long ResolutionMs = 60_000;
     private const int QueuesAtOnce = 100;
@@ -48,7 +48,7 @@ internal sealed class LastAckTracker(QueueStore store, CommitPipelines pipelines
 
     private async Task SaveAsync(QueueTree tree, long ackedAt, CancellationToken cancellationToken)
     {
-        NodeData?[] nodes = await store.GetDataAsync([tree.LastAck], latest: false, cancellationToken);
+        NodeData?[] nodes = await store.Znodes.GetDataAsync([tree.LastAck], Freshness.Session, cancellationToken);
         if (nodes[0] is { } stored && stored.Stat.ModifiedAt < ackedAt)
         {
             if (sharedClock.WallMs - stored.Stat.ModifiedAt < ResolutionMs)
@@ -57,7 +57,7 @@ internal sealed class LastAckTracker(QueueStore store, CommitPipelines pipelines
             }
 
             // The write fails if the queue has just been deleted.
-            await pipelines.CommitAsync(tree.NewWrite().Touch(tree.LastAck), cancellationToken);
+            await store.Znodes.CommitAsync(tree.NewWrite().Touch(tree.LastAck), cancellationToken);
         }
 
         lock (_gate)

@@ -1,6 +1,6 @@
 using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
-using LockService.ZooKeeper;
+using LockService.Store;
 
 namespace LockService.Recipes.Queues.Transitions;
 
@@ -19,5 +19,5 @@ internal closed record QueueUpdate
         : QueueUpdate;
 
     /// <summary>The tail and the version of the returns znode, as the queue's watcher has read them on the given session.</summary>
-    internal sealed record Watched(ZooKeeperClient Client, VersionedTail Tail, int ReturnsVersion) : QueueUpdate;
+    internal sealed record Watched(StoreSession Session, VersionedTail Tail, int ReturnsVersion) : QueueUpdate;
 }

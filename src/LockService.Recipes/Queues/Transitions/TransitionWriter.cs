@@ -35,7 +35,7 @@ internal sealed class TransitionWriter(
         Action<CommitResult> onCommitted = written => OnCommitted(tree, transitions, written);
         (CommitResult result, _) = await writer.CommitAsync(
             () => AddTo(tree.NewWrite(onCommitted), tree, transitions),
-            store.NewDeadline(),
+            store.Znodes.NewDeadline(),
             cancellationToken
         );
         if (result.Committed)

@@ -2,6 +2,7 @@ using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Recipes.Testing;
 using LockService.Simulation;
 using LockService.Simulation.Scenarios;
+using LockService.Store;
 using LockService.Store.Documents;
 using LockService.Store.Reads;
 using LockService.Testing;
@@ -22,8 +23,8 @@ public sealed class ConfigBodiesTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     public async ValueTask InitializeAsync()
     {
         _instance = await TestInstance.StartAsync(zooKeeper);
-        _bodies = new ConfigBodies(_instance.Store, _instance.Get<BatchedReads>(), _instance.Options, MaxBytes);
-        await _bodies.EnsureParentAsync(_instance.Direct, default);
+        _bodies = new ConfigBodies(_instance.Get<ZnodeStore>(), _instance.Options, MaxBytes);
+        await _bodies.EnsureParentAsync(_instance.Pipelines.NewDeadline());
     }
 
     public async ValueTask DisposeAsync() => await _instance.DisposeAsync();

@@ -91,7 +91,7 @@ public sealed class LeaseRepairTests
                 await RepairAsync(other);
             }
 
-            await slow.Get<ResourceExpiryHandler>().ExpireAsync(cluster.Observer, path, beforeRenewal, default);
+            await slow.Get<ResourceExpiryHandler>().ExpireAsync(slow.SessionOf(cluster.Observer), path, beforeRenewal, default);
 
             Assert.False(await other.Locks.VerifyAsync("x", grant.FencingToken, default));
             Assert.InRange(await SecondsUntilGrantedAsync(cluster, other, "x"), 29, 32);

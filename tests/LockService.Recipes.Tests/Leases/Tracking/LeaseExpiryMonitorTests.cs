@@ -92,7 +92,7 @@ public sealed class LeaseExpiryMonitorTests
             var logger = new FakeLogger<BackgroundWork>();
             var expiryTable = new LeaseExpiryTable(
                 new LeaseCache(),
-                instance.Get<SessionManager>(),
+                instance.Get<ZnodeStore>(),
                 instance.Get<SharedClock>(),
                 instance.Get<InstanceCount>(),
                 instance.Get<CoordinationOptions>(),
@@ -101,9 +101,8 @@ public sealed class LeaseExpiryMonitorTests
             await using var monitor = new LeaseExpiryMonitor(
                 expiryTable,
                 instance.Get<IEnumerable<IExpiryHandler>>(),
-                instance.Get<SessionManager>(),
-                instance.Get<StoreClient>(),
-                new ExpiryReminders(instance.Get<CommitPipelines>(), instance.Get<StoreClient>(), instance.Get<CoordinationOptions>()),
+                instance.Get<ZnodeStore>(),
+                new ExpiryReminders(instance.Get<ZnodeStore>(), instance.Get<CoordinationOptions>()),
                 new BackgroundWork(cluster.Clock, logger)
             );
             monitor.Start();

@@ -25,7 +25,7 @@ public sealed class DequeueLoopTests
             QueueRecipe queues = cluster.StartDistant(1, latencyMs: 5)[0].Queues;
             await queues.EnqueueAsync("q", TestMessages.Bodies(1), default);
             QueueTree tree = (await new QueueNodes(cluster.Observer, "q").TreeAsync())!.Value;
-            await cluster.Observer.SetDataAsync(tree.PauseVersion, default, -1);
+            await cluster.Observer.SetDataAsync(tree.DeliveryRulesVersion, default, -1);
 
             Task dequeue = queues.DequeueAsync("q", 1, TimeSpan.Zero, s_lease, default);
 
@@ -39,7 +39,7 @@ public sealed class DequeueLoopTests
             QueueRecipe queues = cluster.Start().Queues;
             await queues.EnqueueAsync("q", TestMessages.Bodies(1), default);
             QueueTree tree = (await new QueueNodes(cluster.Observer, "q").TreeAsync())!.Value;
-            long before = (await cluster.Observer.SetDataAsync(tree.PauseVersion, default, -1)).ModifiedZxid;
+            long before = (await cluster.Observer.SetDataAsync(tree.DeliveryRulesVersion, default, -1)).ModifiedZxid;
 
             await Assert.ThrowsAsync<StoreUnavailableException>(() =>
                 queues.DequeueAsync("q", 1, TimeSpan.FromSeconds(0.5), s_lease, default)
@@ -47,7 +47,7 @@ public sealed class DequeueLoopTests
 
             // The dequeue backs off for at least 10 ms after each conflict, which allows about 300 attempts in the 3 s until it fails. An
             // attempt takes a zxid for its read and for its write, and sometimes one to request a turn.
-            long after = (await cluster.Observer.SetDataAsync(tree.PauseVersion, default, -1)).ModifiedZxid;
+            long after = (await cluster.Observer.SetDataAsync(tree.DeliveryRulesVersion, default, -1)).ModifiedZxid;
             Assert.InRange(after - before, 10, 3 * 300);
         });
 

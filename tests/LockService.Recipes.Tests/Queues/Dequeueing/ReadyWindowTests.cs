@@ -7,7 +7,9 @@ using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Queues.Transitions;
 using LockService.Recipes.Testing;
 using LockService.Simulation.Scenarios;
+using LockService.Store;
 using LockService.Store.Background;
+using LockService.Store.Reads;
 using LockService.Store.Sessions;
 using LockService.Testing;
 using LockService.ZooKeeper;
@@ -48,7 +50,7 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
 
         MessageName first = Assert.Single(await TakeAsync(instance, window)).Name;
         await instance.Queues.NackAsync("q", [leased[1].LeaseId], TimeSpan.Zero, default);
-        await window.RefreshAsync(instance.Sessions.Current, latest: true, default);
+        await window.RefreshAsync(instance.Get<ZnodeStore>().Session, Freshness.Latest, default);
 
         Assert.Contains(await TakeAsync(instance, window), message => message.Name != first);
     }
@@ -80,7 +82,7 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
         // Write the Returns znode without reporting it, as if another instance had made a message ready again. The refresh then discards
         // the window's cached messages.
         await instance.Direct.SetDataAsync(tree.Returns, default, -1);
-        await window.RefreshAsync(instance.Sessions.Current, latest: true, default);
+        await window.RefreshAsync(instance.Get<ZnodeStore>().Session, Freshness.Latest, default);
 
         Assert.NotEqual(deleted, Assert.Single(await TakeAsync(instance, window)).Name);
     }
@@ -162,15 +164,15 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
             (QueueStore store, TtlTimers ttls) = (instance.Get<QueueStore>(), instance.Get<TtlTimers>());
             var indexWatcher = new QueueIndexWatcher(ttls, store, instance.Get<BackgroundWork>(), cluster.Clock);
             var window = new ReadyWindow(new QueueTailCache("q", store), new QueueInbox(), indexWatcher, ttls, store);
-            ZooKeeperClient client = instance.Get<SessionManager>().Current;
-            Assert.True(await window.RefreshAsync(client, latest: true, default));
-            await indexWatcher.OpenAsync(client, window.Tail!, default);
-            window.PutBack(await TakeAsync(client, window, max: 1));
+            StoreSession session = instance.Get<ZnodeStore>().Session;
+            Assert.True(await window.RefreshAsync(session, Freshness.Latest, default));
+            await indexWatcher.OpenAsync(session, window.Tail!, default);
+            window.PutBack(await TakeAsync(session, window, max: 1));
 
             network.Cut();
             await cluster.PassAsync(TimeSpan.FromSeconds(2));
 
-            Assert.Equal(5, Assert.Single(await TakeAsync(client, window, max: 2)).Name.Priority);
+            Assert.Equal(5, Assert.Single(await TakeAsync(session, window, max: 2)).Name.Priority);
         });
 
     [Fact]
@@ -183,7 +185,7 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
 
         ReadyWindow window = await OpenAsync(instance);
 
-        Assert.Equal(0, Assert.Single(await TakeAsync(instance.Sessions.Current, window, max: 1)).Name.Priority);
+        Assert.Equal(0, Assert.Single(await TakeAsync(instance.Get<ZnodeStore>().Session, window, max: 1)).Name.Priority);
     }
 
     [Fact]
@@ -219,20 +221,20 @@ public sealed class ReadyWindowTests(ZooKeeperFixture zookeeper) : IClassFixture
         TtlTimers ttls = instance.Get<TtlTimers>();
         var indexWatcher = new QueueIndexWatcher(ttls, store, instance.Get<BackgroundWork>(), TimeProvider.System);
         var window = new ReadyWindow(new QueueTailCache("q", store), _inbox, indexWatcher, ttls, store);
-        Assert.True(await window.RefreshAsync(instance.Sessions.Current, latest: true, default));
+        Assert.True(await window.RefreshAsync(instance.Get<ZnodeStore>().Session, Freshness.Latest, default));
         return window;
     }
 
     private static Task<List<ReadyMessage>> TakeAsync(TestInstance instance, ReadyWindow window) =>
-        TakeAsync(instance.Sessions.Current, window, max: 9);
+        TakeAsync(instance.Get<ZnodeStore>().Session, window, max: 9);
 
-    private static async Task<List<ReadyMessage>> TakeAsync(ZooKeeperClient client, ReadyWindow window, int max)
+    private static async Task<List<ReadyMessage>> TakeAsync(StoreSession session, ReadyWindow window, int max)
     {
         List<ReadyMessage> taken = window.Take(max, retriesFirst: false, out WindowGap? toLoad);
         while (toLoad is { } gap)
         {
             window.PutBack(taken);
-            Assert.True(await window.LoadAsync(client, gap, default));
+            Assert.True(await window.LoadAsync(session, gap, default));
             taken = window.Take(max, retriesFirst: false, out toLoad);
         }
 

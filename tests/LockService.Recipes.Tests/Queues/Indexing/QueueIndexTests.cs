@@ -110,13 +110,13 @@ public sealed class QueueIndexTests
             CoordinationInstance instance = cluster.Start();
             await EnqueueAsync(instance.Queues, [Message(1, "a")]);
             QueueStore store = instance.Get<QueueStore>();
-            VersionedTail tail = (await new QueueTailCache("q", store).ReadAndCacheAsync(cluster.Observer, default))!;
+            VersionedTail tail = (await new QueueTailCache("q", store).ReadAndCacheAsync(instance.SessionOf(cluster.Observer), default))!;
             var watcher = new QueueIndexWatcher(instance.Get<TtlTimers>(), store, instance.Get<BackgroundWork>(), cluster.Clock);
-            await watcher.OpenAsync(cluster.Observer, tail, default);
+            await watcher.OpenAsync(instance.SessionOf(cluster.Observer), tail, default);
             List<int> blockedGroups = [];
 
-            Assert.True(await watcher.TryUseAsync(cluster.Observer, tail.Tree, DequeueAndCountAsync));
-            Assert.True(await watcher.TryUseAsync(cluster.Observer, tail.Tree, DequeueAndCountAsync));
+            Assert.True(await watcher.TryUseAsync(instance.SessionOf(cluster.Observer), tail.Tree, DequeueAndCountAsync));
+            Assert.True(await watcher.TryUseAsync(instance.SessionOf(cluster.Observer), tail.Tree, DequeueAndCountAsync));
 
             Assert.Equal([0, 1], blockedGroups);
 
@@ -136,9 +136,13 @@ public sealed class QueueIndexTests
             await EnqueueAsync(instance.Queues, [Message(1, "a") with { Delay = TimeSpan.FromSeconds(1) }, Message(2, "a")]);
             await cluster.PassAsync(TimeSpan.FromSeconds(3));
             QueueStore store = instance.Get<QueueStore>();
-            VersionedTail tail = (await new QueueTailCache("q", store).ReadAndCacheAsync(cluster.Observer, default))!;
+            VersionedTail tail = (await new QueueTailCache("q", store).ReadAndCacheAsync(instance.SessionOf(cluster.Observer), default))!;
             using PersistentWatch watch = await cluster.Observer.AddWatchAsync(tail.Tree.Backlog);
-            var index = new QueueIndex(store.ReaderOf(cluster.Observer, tail.Tree), tail.Tree, instance.Get<TtlTimers>());
+            var index = new QueueIndex(
+                store.ReaderOf(instance.SessionOf(cluster.Observer), tail.Tree),
+                tail.Tree,
+                instance.Get<TtlTimers>()
+            );
             await index.LoadAsync(hasTtl: false, default);
             Assert.Null(await index.SearchAsync(1, tail.Record.Next, default));
             ReadyMessage first = await FindFirstAsync();

@@ -24,9 +24,9 @@ public sealed class QueueStoreTests
             string path = Assert.Single(await new QueueNodes(cluster.Observer, "q").PathsAsync(QueueFolder.Deliveries));
             QueueStore store = instance.Get<QueueStore>();
 
-            Assert.NotNull(await store.FindDeliveryAsync(cluster.Observer, path, version: 1, DeliveryState.Leased, default));
-            Assert.Null(await store.FindDeliveryAsync(cluster.Observer, path, version: 0, DeliveryState.Leased, default));
-            Assert.Null(await store.FindDeliveryAsync(cluster.Observer, path, version: 1, DeliveryState.Delayed, default));
+            Assert.NotNull(await store.FindDeliveryAsync(store.Znodes.Session, path, version: 1, DeliveryState.Leased, default));
+            Assert.Null(await store.FindDeliveryAsync(store.Znodes.Session, path, version: 0, DeliveryState.Leased, default));
+            Assert.Null(await store.FindDeliveryAsync(store.Znodes.Session, path, version: 1, DeliveryState.Delayed, default));
         });
 
     [Theory]

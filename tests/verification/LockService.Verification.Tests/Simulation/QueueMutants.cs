@@ -49,7 +49,7 @@ internal static class QueueMutants
         Of(
             "index-used-before-its-events",
             "The buffered events are applied before each use of the index.",
-            new(Queues + "Indexing/QueueIndexWatcher.cs", "ApplyEvents(); if (_open?.Client", "if (_open?.Client")
+            new(Queues + "Indexing/QueueIndexWatcher.cs", "ApplyEvents(); if (_open?.Session", "if (_open?.Session")
         ),
         Of(
             "index-ignores-blocked-group",
@@ -94,7 +94,7 @@ internal static class QueueMutants
         Of(
             "extension-trusts-cached-limit",
             "An extension checks that the queue's maximum hold has not changed.",
-            new(Queues + "Deliveries/DeliveryOperations.cs", "isExtension ? tail.Record.PauseVersion : null", "null"),
+            new(Queues + "Deliveries/DeliveryOperations.cs", "isExtension ? tail.Record.DeliveryRulesVersion : null", "null"),
             workload: "queues"
         ),
         Of(

@@ -4,14 +4,14 @@ using Xunit;
 
 namespace LockService.Store.Tests.Commit;
 
-/// <summary>Tests for how long <see cref="ContendedResources"/> remembers a resource, and how many it remembers.</summary>
-public sealed class ContendedResourcesTests
+/// <summary>Tests for how long <see cref="RecentConflicts"/> remembers a resource, and how many it remembers.</summary>
+public sealed class RecentConflictsTests
 {
     [Fact]
     public void Resource_stops_being_contended_after_ten_seconds_without_a_conflict()
     {
         var clock = new FakeTimeProvider();
-        var resources = new ContendedResources(clock);
+        var resources = new RecentConflicts(clock);
         resources.RecordConflict("r");
         resources.RecordConflict("r");
         Assert.False(resources.Contains("r"));
@@ -30,7 +30,7 @@ public sealed class ContendedResourcesTests
     public void Memory_for_contended_resources_is_bounded()
     {
         var clock = new FakeTimeProvider();
-        var resources = new ContendedResources(clock);
+        var resources = new RecentConflicts(clock);
         for (int i = 0; i < 3_000; i++)
         {
             resources.RecordConflict($"{i % 1_500}");
