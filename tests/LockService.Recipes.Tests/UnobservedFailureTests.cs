@@ -5,7 +5,6 @@ using LockService.Recipes.Preview.Configuration.Storage;
 using LockService.Recipes.Queues;
 using LockService.Recipes.Testing;
 using LockService.Store;
-using LockService.Store.Reads;
 using LockService.Testing;
 using Xunit;
 using Xunit.MicrosoftTestingPlatform;

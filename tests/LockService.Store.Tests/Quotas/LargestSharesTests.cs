@@ -1,7 +1,6 @@
 using LockService.Recipes;
 using LockService.Recipes.Counters;
 using LockService.Recipes.Queues;
-using LockService.Simulation;
 using LockService.Simulation.Scenarios;
 using LockService.Store.Documents;
 using LockService.Store.Quotas;

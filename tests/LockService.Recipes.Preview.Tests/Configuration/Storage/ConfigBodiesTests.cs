@@ -4,7 +4,6 @@ using LockService.Simulation;
 using LockService.Simulation.Scenarios;
 using LockService.Store;
 using LockService.Store.Documents;
-using LockService.Store.Reads;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;

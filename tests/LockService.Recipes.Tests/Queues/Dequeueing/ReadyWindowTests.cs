@@ -10,7 +10,6 @@ using LockService.Simulation.Scenarios;
 using LockService.Store;
 using LockService.Store.Background;
 using LockService.Store.Reads;
-using LockService.Store.Sessions;
 using LockService.Testing;
 using LockService.ZooKeeper;
 using Xunit;
