@@ -184,8 +184,9 @@ internal static class LockEndpoints
     /// <summary>Force-release a lock</summary>
     /// <remarks>
     /// Revokes the holders, or ends the lock delays, that you name by `holderId` or `fencingToken`. To give up your own lease, release it
-    /// instead. A request that names nothing while the lock is held or delayed, or that names a token which several holders share, fails
-    /// with `in-use`; with `force=true` it ends them all. For a free lock, a request that names nothing returns 204. The holders get
+    /// instead. A request that names nothing fails with `in-use` while the lock is held or delayed; with `force=true` it revokes every holder
+    /// and ends every delay. A request that names only a token which several holders share also fails with `in-use`; with `force=true` it
+    /// revokes all holders that have this token. For a free lock, a request that names nothing returns 204. The holders get
     /// `lease-lost` on their next request. Waiters keep their positions, and the next one gets the lock after the revoked lease's
     /// `lockDelayMs`, if it has one. The caller and the reason are logged. A waiter that is revoked before it has received its grant gets
     /// `store-unavailable` and can retry. If that waiter sent an `Idempotency-Key`, it gets `lease-lost` instead, and needs a new key.
