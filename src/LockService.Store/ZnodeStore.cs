@@ -8,13 +8,14 @@ namespace LockService.Store;
 /// <summary>How recipes read, list, watch and write znodes. <c>Recipes/BannedSymbols.txt</c> bans the classes behind it. Thread-safe.</summary>
 /// <remarks>
 /// <list type="bullet">
-/// <item>For one read, call <c>GetDataAsync</c> or <see cref="ListAsync"/>. These reads are batched, and fair between clients.</item>
-/// <item>For reads that depend on each other's order, and for watches, call <c>InSessionAsync</c>.</item>
-/// <item>To write, call <c>CommitAsync</c>, unless a document or a transaction does that for you.</item>
+/// <item>For one read of one or more znodes, call <c>GetDataAsync</c> or <c>ListAsync</c>. These are batched, and fair between clients.</item>
+/// <item>For several reads in order, and for watches, call <c>InSessionAsync</c>, and await each read before the next.</item>
+/// <item>To change a document, use its repository or a transaction. For any other write, call <c>CommitAsync</c>.</item>
 /// </list>
 /// <para>
-/// Every read names its <see cref="Freshness"/>. Pass <c>Freshness.Latest</c> if a response rests on the result, and
-/// <see cref="Freshness.Session"/> if a write checks the result's version or the request has already read with <c>Latest</c>.
+/// A read names its <see cref="Freshness"/>. A request's first read is <c>Freshness.Latest</c>, and its later reads are
+/// <see cref="Freshness.Session"/>. The first read may be <c>Session</c> too if a write checks the version that it returns, but a request
+/// that then writes nothing must read again with <c>Latest</c> before it responds.
 /// </para>
 /// <para>
 /// Transient failures are retried until the deadline, which by default starts with the call. A call then throws
@@ -109,7 +110,9 @@ internal sealed class ZnodeStore(StoreClient client, BatchedReads reads, CommitP
 /// <summary>One ZooKeeper session. A read sees at least what the session's completed reads saw. Equal values are the same session.</summary>
 internal readonly record struct StoreSession(ZooKeeperClient Client, BatchedReads Reads)
 {
-    /// <summary>Use direct reads only if several must be sent in order without waiting for each other, or one must not queue.</summary>
+    /// <summary>
+    /// Use direct reads only to send several in order within one round trip, or for a timer or sweep that must not wait behind clients' reads.
+    /// </summary>
     internal DirectReads Direct => new(Client);
 
     /// <summary>Lets a recipe pass the session to the store's own classes, such as <see cref="AtomicWrite.Session"/>.</summary>

@@ -4,6 +4,7 @@ using LockService.ZooKeeper;
 namespace LockService.Store.Reads;
 
 /// <summary>What a ZooKeeper server must do before it serves a read. Each value includes the guarantees of the values before it.</summary>
+/// <remarks>Recipes pass <see cref="Session"/> or <c>Freshness.Latest</c>, which chooses between the other two (see below).</remarks>
 internal enum Freshness
 {
     /// <summary>Nothing. The read sees at least what the session has already seen.</summary>
@@ -15,7 +16,7 @@ internal enum Freshness
     /// </summary>
     Leader,
 
-    /// <summary>Commit an empty transaction, which a deposed leader cannot do. The read is linearizable.</summary>
+    /// <summary>Commit a transaction that changes nothing, which a deposed leader cannot do. The read is linearizable.</summary>
     Quorum,
 }
 
