@@ -21,6 +21,14 @@ const breaksIn020 = [
   { name: "a revoked delivery keeps its lease to the end, and counts", upgradeStep: /revoked message/ },
 ];
 
+const breaksIn030 = [
+  {
+    name: "a purge and a redrive reject null for asOf and messageIds",
+    changes: /^replace paths \/v1\/queues\/\{name\}\/(purge|redrive) post requestBody .* (asOf|messageIds) type$/,
+    upgradeStep: /reject null/,
+  },
+];
+
 /**
  * The deliberate breaks since each release. `changes` matches what the comparison reports; a break of semantics alone has none. The
  * changelog must give an upgrade step for each, which is recognized by `upgradeStep`.
@@ -35,8 +43,17 @@ const knownBreaks = {
       upgradeStep: /PUT \/v1\/queues/,
     },
     ...breaksIn020,
+    ...breaksIn030,
   ],
-  "0.1.0+65268c5a": breaksIn020,
+  "0.1.0+65268c5a": [...breaksIn020, ...breaksIn030],
+  "0.2.0": [
+    ...breaksIn030,
+    {
+      name: "a group is purged with its own operation",
+      changes: /^remove paths \/v1\/queues\/\{name\}\/purge post requestBody .* groupId$/,
+      upgradeStep: /purge-group/,
+    },
+  ],
 };
 
 /** The comparison reports every change of a pattern. These accept all that they accepted before. */
@@ -54,6 +71,8 @@ function inline(node, document) {
   // The document has the default of a request field only at the end of its description.
   const stated = typeof fields.description === "string" ? / Default: (\S+)\.$/.exec(fields.description) : null;
   const merged = { ...target, ...fields, ...(stated && { default: stated[1] }) };
+  // Reworded text breaks nothing, and would send its whole path through the slow comparison.
+  if (typeof merged.description === "string") merged.description = "";
   return Object.fromEntries(Object.entries(merged).map(([name, value]) => [name, inline(value, document)]));
 }
 
