@@ -31,9 +31,6 @@ public class TransactionClient
     public virtual async Task<TransactionReply> RunAsync(TransactionRequest request, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(request);
-
-        // The serializer would omit a null, and the transaction would run without conditions.
-        ArgumentNullException.ThrowIfNull(request.If);
         cancellationToken.ThrowIfCancellationRequested();
         LeaseService leases = Context().Leases;
         Call call = Call.Post("/v1/transactions", request) with

@@ -146,4 +146,13 @@ public sealed class QueueClientTests(ServiceFixture service) : IClassFixture<Ser
         await _client.Queues.Messages.RemoveAsync("mended", id, force: true);
         Assert.Null(await _client.Queues.Messages.GetAsync("mended", id));
     }
+
+    [Fact]
+    public void Null_selection_or_condition_is_rejected_instead_of_being_omitted()
+    {
+        Assert.Throws<ArgumentNullException>("MessageIds", () => new RedriveRequest { MessageIds = null });
+        Assert.Throws<ArgumentNullException>("AsOf", () => new RedriveRequest { AsOf = null });
+        Assert.Throws<ArgumentNullException>("AsOf", () => new PurgeRequest { AsOf = null });
+        Assert.Throws<ArgumentNullException>("AsOf", () => new PurgeGroupRequest { AsOf = null });
+    }
 }

@@ -15,14 +15,8 @@ public sealed class TransactionClientTests(ServiceFixture service) : IClassFixtu
     public async ValueTask DisposeAsync() => await _client.DisposeAsync();
 
     [Fact]
-    public async Task Null_conditions_are_rejected_instead_of_being_omitted()
-    {
-        var request = new TransactionRequest { If = null!, Then = [new() { Increment = new() { Counter = "unconditional" } }] };
-
-        await Assert.ThrowsAsync<ArgumentNullException>(() => _client.Transactions.RunAsync(request));
-
-        Assert.Null(await _client.Counters.GetAsync("unconditional"));
-    }
+    public void Null_conditions_are_rejected_instead_of_being_omitted() =>
+        Assert.Throws<ArgumentNullException>("If", () => new TransactionRequest { If = null! });
 
     [Fact]
     public async Task Transaction_is_atomic_and_identifies_the_rejected_operation()

@@ -78,10 +78,11 @@ internal static class QueueAdminCommands
                 throw new ArgumentException("no message id was given. To redrive all dead letters, pass --all or --if-count.");
             }
 
+            RedriveRequest request = meansAll ? new() : new() { MessageIds = named };
             CallResult result = await ChangeAsync(
                 context,
                 queue => queue.DeadLettered,
-                asOf => Call.Post(PathOf(context, "/redrive"), new RedriveRequest { MessageIds = named is [] ? null : named, AsOf = asOf })
+                asOf => Call.Post(PathOf(context, "/redrive"), asOf is null ? request : request with { AsOf = asOf })
             );
             RedriveReply reply = result.Read<RedriveReply>();
             context.Print(reply, $"{reply.Redriven} redriven");
@@ -118,10 +119,11 @@ internal static class QueueAdminCommands
 
     private static async Task PurgeAsync(CommandContext context, PurgedState state)
     {
+        var request = new PurgeRequest { State = state };
         CallResult result = await ChangeAsync(
             context,
             queue => CountOf(queue, state),
-            asOf => Call.Post(PathOf(context, "/purge"), new PurgeRequest { State = state, AsOf = asOf })
+            asOf => Call.Post(PathOf(context, "/purge"), asOf is null ? request : request with { AsOf = asOf })
         );
         PurgeReply reply = result.Read<PurgeReply>();
         context.Print(reply, $"{reply.Purged} purged");
@@ -133,7 +135,7 @@ internal static class QueueAdminCommands
         CallResult result = await ChangeAsync(
             context,
             queue => CountOf(queue, state),
-            asOf => Call.Post(PathOf(context, "/purge-group"), request with { AsOf = asOf })
+            asOf => Call.Post(PathOf(context, "/purge-group"), asOf is null ? request : request with { AsOf = asOf })
         );
         PurgeGroupReply reply = result.Read<PurgeGroupReply>();
         context.Print(reply, $"{reply.Purged} purged");

@@ -40,7 +40,11 @@ public sealed record PurgeRequest
 
     /// <summary>The `asOf` of a queue state that you have read. Messages that were enqueued or have changed since are kept.</summary>
     [RejectNull]
-    public string? AsOf { get; set; }
+    public string? AsOf
+    {
+        get;
+        set => field = RejectNullAttribute.Require(value);
+    }
 }
 
 /// <summary>A request to delete the messages of one group that are in a given state.</summary>
@@ -58,7 +62,11 @@ public sealed record PurgeGroupRequest
 
     /// <summary>The `asOf` of a queue state that you have read. Messages that were enqueued or have changed since are kept.</summary>
     [RejectNull]
-    public string? AsOf { get; set; }
+    public string? AsOf
+    {
+        get;
+        set => field = RejectNullAttribute.Require(value);
+    }
 }
 
 /// <summary>The messages that a purge deletes.</summary>
@@ -83,9 +91,17 @@ public sealed record RedriveRequest
 {
     /// <summary>Requeue only the dead letters with these ids. Ids of other messages are ignored. If omitted, all are requeued.</summary>
     [RejectNull, ItemCount(1, AckRequest.MaxLeases)]
-    public IReadOnlyList<string>? MessageIds { get; set; }
+    public IReadOnlyList<string>? MessageIds
+    {
+        get;
+        set => field = RejectNullAttribute.Require(value);
+    }
 
     /// <summary>The `asOf` of a queue state that you have read. Messages that have become dead letters since are not requeued.</summary>
     [RejectNull]
-    public string? AsOf { get; set; }
+    public string? AsOf
+    {
+        get;
+        set => field = RejectNullAttribute.Require(value);
+    }
 }

@@ -1,8 +1,21 @@
+using System.Runtime.CompilerServices;
+
 namespace LockService.Contracts.Validation;
 
 /// <summary>
 /// Marks an optional field of a request that may be omitted, but must not be null in JSON. The field is a filter or a condition, and many
 /// tools send null for a value that they failed to find. Taking that null as an omitted field would widen the request.
 /// </summary>
+/// <remarks>The property's setter throws <see cref="ArgumentNullException"/> for null, because the serializer would omit the field.</remarks>
 [AttributeUsage(AttributeTargets.Property)]
-public sealed class RejectNullAttribute : Attribute;
+public sealed class RejectNullAttribute : Attribute
+{
+    /// <summary>Checks the value in the setter of a property that has this attribute.</summary>
+    internal static T Require<T>(T? value, [CallerMemberName] string property = "")
+        where T : class =>
+        value
+        ?? throw new ArgumentNullException(
+            property,
+            $"{property} must not be null. Leave it unset if the request is meant to apply without it."
+        );
+}

@@ -18,7 +18,11 @@ public sealed record TransactionRequest : IValidatableObject
 
     /// <summary>The conditions. `then` is applied if all are met or the list is empty.</summary>
     [RejectNull, ItemCount(0, MaxOperations)]
-    public IReadOnlyList<TransactionConditionRequest> If { get; set; } = [];
+    public IReadOnlyList<TransactionConditionRequest> If
+    {
+        get;
+        set => field = RejectNullAttribute.Require(value);
+    } = [];
 
     /// <summary>
     /// The operations to apply if all conditions are met. They run in order, and each sees the effects of the preceding ones.
