@@ -121,6 +121,34 @@ def test_ack_request_stops_counting_at_its_first_failure(
     assert all(scripted.sent("ack").count([lease_id]) > 1 for lease_id in ("lease-1", "lease-2"))
 
 
+@async_test
+async def test_cancelling_the_task_that_sends_a_shared_ack_does_not_drop_the_other_acks(
+    scripted: ScriptedQueue, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("lockservice._leases.ack_batches._IN_FLIGHT_TIME", 3600)
+    may_respond, stop = threading.Event(), asyncio.Event()
+    tasks: list[Any] = []
+
+    async def handle(_: Message) -> None:
+        tasks.append(asyncio.current_task())
+
+    def on_ack(_: list[str]) -> Reply:
+        may_respond.wait(TIMEOUT)
+        return 200, {"lost": []}
+
+    scripted.on_ack = on_ack
+    lease_ids = [scripted.deliver(f"m{number}") for number in range(5)]
+    async with AsyncClient(scripted.url) as client:
+        consuming = asyncio.create_task(client.queue("q").consume(handle, concurrency=5, lease=3600, stop=stop))
+        await asyncio.to_thread(eventually, lambda: len(tasks) == 5)
+        tasks[2].cancel()  # The application cancels a job whose handler has just returned.
+        await asyncio.wait([tasks[2]])
+        may_respond.set()
+        stop.set()
+        await consuming
+    assert sorted(lease_id for ack in scripted.sent("ack") for lease_id in ack) == lease_ids[:2] + lease_ids[3:]
+
+
 def test_redelivery_is_kept_until_the_handler_that_ran_out_of_time_ends(
     worker: Worker, scripted: ScriptedQueue
 ) -> None:

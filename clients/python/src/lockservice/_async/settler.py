@@ -31,6 +31,9 @@ class AsyncSettler:
         batch = self._batches.add(message)
         if batch.messages[0] is not message:
             await wait_for_cleanup(batch.ended)
+            if not batch.has_result:
+                # The sender was cancelled, and its request may have been applied if it had been admitted.
+                await self._send(self._request("ack", [message], {}), [message], is_resend=batch.admitted.done())
             return
         try:
             while not batch.admitted.done():
@@ -38,6 +41,7 @@ class AsyncSettler:
             request = self._request("ack", batch.messages, {})
             request = replace(request, on_failure=functools.partial(self._batches.remove, batch))
             await self._send(request, batch.messages)
+            batch.has_result = True
         finally:
             self._batches.remove(batch)
             batch.ended.set_result(None)
@@ -49,7 +53,7 @@ class AsyncSettler:
         body: dict[str, object] = {"leaseIds": [message.lease_id for message in messages], **options}
         return replace(ending_request(self._queue._path(action), body), cutoff=functools.partial(self._cutoff, now()))
 
-    async def _send(self, request: Request, messages: Sequence[Message]) -> None:
+    async def _send(self, request: Request, messages: Sequence[Message], *, is_resend: bool = False) -> None:
         session = self._queue._session
         leases = [message._state for message in messages]
         was_open = not session.transport.closed.is_cancelled
@@ -64,7 +68,7 @@ class AsyncSettler:
         except RuntimeError:
             if not session.transport.closed.is_cancelled:
                 raise
-            await wait_for_cleanup(session.lease_manager.settle(leases, request, is_resend=was_open))
+            await wait_for_cleanup(session.lease_manager.settle(leases, request, is_resend=is_resend or was_open))
         for lease in leases:
-            if lease.lease_id in lost:
+            if lease.lease_id in lost and not is_resend:
                 lease.log_loss()

@@ -23,6 +23,8 @@ class AckBatch:
         self.admitted: Future[None] = Future()
         """Done when the request may be sent. The batch gains no message after that."""
         self.ended: Future[None] = Future()
+        self.has_result = False
+        """Still false at the end if the sender was cancelled. Each of the other messages then sends its own ack."""
 
 
 class AckBatches:

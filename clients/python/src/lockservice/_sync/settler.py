@@ -32,6 +32,9 @@ class Settler:
         batch = self._batches.add(message)
         if batch.messages[0] is not message:
             wait_for_cleanup(batch.ended)
+            if not batch.has_result:
+                # The sender was cancelled, and its request may have been applied if it had been admitted.
+                self._send(self._request("ack", [message], {}), [message], is_resend=batch.admitted.done())
             return
         try:
             while not batch.admitted.done():
@@ -39,6 +42,7 @@ class Settler:
             request = self._request("ack", batch.messages, {})
             request = replace(request, on_failure=functools.partial(self._batches.remove, batch))
             self._send(request, batch.messages)
+            batch.has_result = True
         finally:
             self._batches.remove(batch)
             batch.ended.set_result(None)
@@ -50,7 +54,7 @@ class Settler:
         body: dict[str, object] = {"leaseIds": [message.lease_id for message in messages], **options}
         return replace(ending_request(self._queue._path(action), body), cutoff=functools.partial(self._cutoff, now()))
 
-    def _send(self, request: Request, messages: Sequence[Message]) -> None:
+    def _send(self, request: Request, messages: Sequence[Message], *, is_resend: bool = False) -> None:
         session = self._queue._session
         leases = [message._state for message in messages]
         was_open = not session.transport.closed.is_cancelled
@@ -65,7 +69,7 @@ class Settler:
         except RuntimeError:
             if not session.transport.closed.is_cancelled:
                 raise
-            wait_for_cleanup(session.lease_manager.settle(leases, request, is_resend=was_open))
+            wait_for_cleanup(session.lease_manager.settle(leases, request, is_resend=is_resend or was_open))
         for lease in leases:
-            if lease.lease_id in lost:
+            if lease.lease_id in lost and not is_resend:
                 lease.log_loss()
