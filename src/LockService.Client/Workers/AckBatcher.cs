@@ -22,36 +22,38 @@ internal sealed class AckBatcher(string path, Func<Call, Task<CallResult>> send,
 
     /// <summary>Empty unless <see cref="MaxInFlight"/> is reached.</summary>
     private readonly List<Ack> _waiting = [];
-    private int _inFlight;
+    private readonly HashSet<Ack[]> _inFlight = [];
 
     /// <summary>Acknowledges a message, and throws the error of the request if that fails.</summary>
     /// <returns>False if the service reports the lease as lost.</returns>
     internal Task<bool> AckAsync(string leaseId)
     {
         var ack = new Ack(leaseId, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        Ack[] batch;
         lock (_gate)
         {
-            if (_inFlight >= MaxInFlight)
+            if (_inFlight.Count >= MaxInFlight)
             {
                 _waiting.Add(ack);
                 return ack.Result.Task;
             }
 
-            _inFlight++;
+            batch = [ack];
+            _inFlight.Add(batch);
         }
 
-        _ = SendAsync([ack]);
+        _ = SendAsync(batch);
         return ack.Result.Task;
     }
 
     private async Task SendAsync(Ack[] batch)
     {
-        using var inFlight = new CancellationTokenSource(s_maxTimeInFlight, clock);
-        inFlight.Token.UnsafeRegister(_ => SendWaiting(), state: null);
+        // Not a CancellationTokenSource, which drops its callbacks if it is disposed while its timer fires.
+        using ITimer timer = clock.CreateTimer(_ => StopCounting(batch), state: null, s_maxTimeInFlight, Timeout.InfiniteTimeSpan);
         try
         {
             string[] ids = [.. batch.Select(ack => ack.LeaseId)];
-            Call call = Call.EndLease($"{path}/ack", new AckRequest { LeaseIds = ids }) with { OnRetry = inFlight.Cancel };
+            Call call = Call.EndLease($"{path}/ack", new AckRequest { LeaseIds = ids }) with { OnRetry = () => StopCounting(batch) };
             IReadOnlyList<string> lost = LostIn(await send(call).ConfigureAwait(false), ids);
             foreach (Ack ack in batch)
             {
@@ -67,25 +69,25 @@ internal sealed class AckBatcher(string path, Func<Call, Task<CallResult>> send,
         }
         finally
         {
-            inFlight.Cancel();
+            StopCounting(batch);
         }
     }
 
-    /// <summary>Runs once for each request, when it stops counting as in flight.</summary>
-    private void SendWaiting()
+    /// <summary>Stops counting a request as in flight, and sends the waiting acks if that frees capacity. Idempotent.</summary>
+    private void StopCounting(Ack[] request)
     {
         Ack[][] batches;
         lock (_gate)
         {
-            _inFlight--;
-            if (_inFlight >= MaxInFlight)
+            _inFlight.Remove(request);
+            if (_inFlight.Count >= MaxInFlight)
             {
                 return;
             }
 
             batches = [.. _waiting.Chunk(AckRequest.MaxLeases)];
             _waiting.Clear();
-            _inFlight += batches.Length;
+            _inFlight.UnionWith(batches);
         }
 
         foreach (Ack[] batch in batches)

@@ -63,6 +63,19 @@ public sealed class AckBatcherTests
     }
 
     [Fact]
+    public async Task Requests_that_end_while_their_timers_fire_free_their_places()
+    {
+        var clock = new ClockWithDisposalHook(timer => _requests.ElementAt(timer).Respond());
+        var acks = new AckBatcher("/v1/queues/q", SendAsync, clock);
+        _ = Enumerable.Range(0, 3).Select(id => acks.AckAsync($"{id}")).ToArray();
+
+        // Without a synchronization context, each request ends inside the hook.
+        await Task.Run(() => clock.Advance(TimeSpan.FromMilliseconds(250)));
+
+        Assert.Equal(["2"], (await WaitForRequestsAsync(3))[2].Ids);
+    }
+
+    [Fact]
     public async Task Failed_request_fails_each_of_its_acks()
     {
         Task<bool>[] results = Ack(4);
@@ -103,6 +116,36 @@ public sealed class AckBatcherTests
     {
         await Eventually.TrueAsync($"{count} requests are sent", () => _requests.Count >= count);
         return [.. _requests];
+    }
+
+    /// <summary>
+    /// Reports the number of a timer when it is first disposed. A <see cref="CancellationTokenSource"/> disposes its timer after it has
+    /// become cancelled, and before it runs its callbacks.
+    /// </summary>
+    private sealed class ClockWithDisposalHook(Action<int> onDisposal) : FakeTimeProvider
+    {
+        private int _timers;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            int number = _timers++;
+            return new HookedTimer(base.CreateTimer(callback, state, dueTime, period), () => onDisposal(number));
+        }
+    }
+
+    private sealed class HookedTimer(ITimer timer, Action onDisposal) : ITimer
+    {
+        private Action? _onDisposal = onDisposal;
+
+        public bool Change(TimeSpan dueTime, TimeSpan period) => timer.Change(dueTime, period);
+
+        public void Dispose()
+        {
+            timer.Dispose();
+            Interlocked.Exchange(ref _onDisposal, null)?.Invoke();
+        }
+
+        public ValueTask DisposeAsync() => timer.DisposeAsync();
     }
 
     private sealed record Request(IReadOnlyList<string> Ids)
