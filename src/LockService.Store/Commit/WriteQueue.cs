@@ -53,6 +53,24 @@ internal sealed class WriteQueue(int pipelines, int maxWrites, long maxBytes)
         }
     }
 
+    /// <summary>The size of the waiting writes.</summary>
+    internal long Bytes
+    {
+        get
+        {
+            lock (_gate)
+            {
+                long bytes = 0;
+                foreach (Line line in _lines)
+                {
+                    bytes += line.Bytes;
+                }
+
+                return bytes;
+            }
+        }
+    }
+
     /// <summary>How close the fullest rank is to a limit, from 0 to 1, and whether a pipeline is working on a batch.</summary>
     /// <remarks>
     /// Both values change under one lock. Otherwise a pipeline would look idle between taking a batch and sending it, and would be chosen

@@ -31,13 +31,31 @@ internal sealed class RequestSizeLimit(SessionManager sessions, CoordinationOpti
     /// <summary>Whether a measurement has ever been started.</summary>
     internal bool WasMeasured => Volatile.Read(ref _measuredOn) is not null;
 
+    /// <summary>Whether this many bytes can be sent without waiting for a measurement. If not, the measurement runs in the background.</summary>
+    /// <remarks>
+    /// Measuring a lowered limit takes dozens of round trips, which can outlast a request's deadline. So requests that need no measurement
+    /// on their own are not combined beyond <see cref="SafeBytes"/> until it has finished.
+    /// </remarks>
+    internal bool IsKnownFor(long bytes) => bytes <= SafeBytes || StartMeasurement().IsCompleted;
+
+    /// <summary>Whether several requests may share a write of this size. See <see cref="IsKnownFor"/>.</summary>
+    internal bool MayShare(int bytes) => IsKnownFor(bytes) && bytes <= SharedWriteBytes;
+
     /// <summary>
     /// Updates <see cref="Bytes"/>, unless that was done on the current connection. If the measurement fails, the previous value stays.
     /// </summary>
     /// <returns>False if the measurement takes longer than <paramref name="timeout"/>. It then continues in the background.</returns>
     internal async Task<bool> MeasureAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        Task measurement;
+        Task measurement = StartMeasurement();
+        await measurement.WaitAsync(timeout, clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
+        return measurement.IsCompleted;
+    }
+
+    /// <summary>Returns the measurement that is running or was made on the current connection, and starts it if there is none.</summary>
+    private Task StartMeasurement()
+    {
         lock (_gate)
         {
             ZooKeeperClient client = sessions.Current;
@@ -47,12 +65,8 @@ internal sealed class RequestSizeLimit(SessionManager sessions, CoordinationOpti
                 _measurement = background.RunAsync("measuring the request size limit", () => MeasureAsync(client));
             }
 
-            measurement = _measurement;
+            return _measurement;
         }
-
-        await measurement.WaitAsync(timeout, clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        cancellationToken.ThrowIfCancellationRequested();
-        return measurement.IsCompleted;
     }
 
     private async Task MeasureAsync(ZooKeeperClient client)

@@ -29,7 +29,8 @@ internal sealed class LeasingLimiter(RequestSizeLimit sizeLimit, ZnodeStore stor
     /// <summary>Whether several requests may share a write of this cost, in a place of the given weight.</summary>
     internal bool Fits(LeasingCost cost, int weight) =>
         cost.Operations <= WriteQueue.LargeBatchOperations
-        && cost.WriteBytes <= Math.Min(WriteQueue.BatchBytes, sizeLimit.SharedWriteBytes)
+        && cost.WriteBytes <= WriteQueue.BatchBytes
+        && sizeLimit.MayShare(cost.WriteBytes)
         && cost.BodyBytes <= MaxBodyBytesOfWrite
         && WeightOf(cost) <= weight;
 

@@ -25,8 +25,8 @@ internal sealed class EnqueueWriter(
     /// <summary>The number of deduplication keys to read in one request.</summary>
     private const int KeysAtOnce = 1_000;
 
-    /// <inheritdoc cref="QueueWriter.SafeBytes"/>
-    internal int SafeBytes => writer.SafeBytes;
+    /// <inheritdoc cref="QueueWriter.MayShare"/>
+    internal bool MayShare(int bytes) => writer.MayShare(bytes);
 
     /// <inheritdoc cref="EnqueueBatcher.NewParticipant"/>
     internal EnqueueParticipant NewParticipant(EnqueueBatcher batcher, QueueTailCache tailCache) => new(batcher, tailCache, writer);

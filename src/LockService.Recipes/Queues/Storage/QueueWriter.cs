@@ -33,6 +33,9 @@ internal sealed class QueueWriter(ZnodeStore store, RequestSizeLimit sizeLimit)
     /// <inheritdoc cref="RequestSizeLimit.SharedWriteBytes"/>
     internal int SafeBytes => sizeLimit.SharedWriteBytes;
 
+    /// <inheritdoc cref="RequestSizeLimit.MayShare"/>
+    internal bool MayShare(int bytes) => sizeLimit.MayShare(bytes);
+
     /// <summary>Commits a write, rebuilding it whenever a directory turns out to be missing or to exist already.</summary>
     /// <returns>The commit, or a conflict that the caller must handle, and the write that it refers to.</returns>
     /// <exception cref="StoreUnavailableException">ZooKeeper rejected the write with a permanent error.</exception>
