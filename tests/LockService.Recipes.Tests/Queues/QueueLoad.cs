@@ -57,6 +57,8 @@ internal sealed class QueueLoad(VirtualCluster cluster, int instanceCount, TimeS
         await cluster.PassAsync(TimeSpan.FromSeconds(1));
     }
 
+    internal void SetRoundTrip(int instance, TimeSpan time) => _networks[instance].Latency = time / 2;
+
     internal void StartConsumers(int count, int max, Func<int, string> queueOf) => Start(count, async (number, queues) =>
         {
             IReadOnlyList<LeasedMessage> messages = await queues.DequeueAsync(

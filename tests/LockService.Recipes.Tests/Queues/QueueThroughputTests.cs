@@ -91,6 +91,24 @@ public sealed class QueueThroughputTests
             Assert.Equal(queues * each, load.Messages + states.Sum(state => state!.Ready));
         });
 
+    /// <summary>The near instance leases all ready messages with each write, and its acks then unblock the next ones.</summary>
+    [Theory]
+    [InlineData(6, 60)]
+    public Task Instance_that_keeps_up_with_few_groups_does_not_starve_a_distant_instance(int groups, int distantRoundTripMs) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            var load = new QueueLoad(cluster, instanceCount: 2, TimeSpan.FromMilliseconds(10));
+            await load.PrepareAsync(["q"], 3_000, groups);
+            load.SetRoundTrip(instance: 1, TimeSpan.FromMilliseconds(distantRoundTripMs));
+            load.StartConsumers(16, 3, _ => "q");
+
+            await cluster.PassAsync(TimeSpan.FromSeconds(4));
+            await load.StopAsync();
+
+            Assert.Empty(load.Failures);
+            Assert.InRange(load.Messages, 100, 2_999);
+        });
+
     [Fact]
     public Task Retries_at_another_instance_get_their_original_messages_from_behind_400_consumers() =>
         Scenario.RunAsync(async cluster =>

@@ -102,6 +102,12 @@ internal sealed class DequeueLoop(
     /// </summary>
     private bool _mayHaveMore;
 
+    /// <summary>
+    /// Whether the last write leased a message of a group. The loop then always respects turns, because each ack can make another message
+    /// ready. Otherwise an instance that leases those at once would starve a slower instance, whose writes would all conflict.
+    /// </summary>
+    private bool _hasLeasedGroup;
+
     /// <summary>Whether requests wait although messages are ready: for a place, or because the last write was full.</summary>
     private volatile bool _isBacklogged;
 
@@ -286,7 +292,7 @@ internal sealed class DequeueLoop(
 
         // Dequeues do not conflict with enqueues, whose turns have the pointer's path as their key. The suffix makes a separate key.
         using Turn turn = turns.Begin(tailCache.Pointer + ResourceName.Reserved);
-        if (_mayHaveMore)
+        if (_mayHaveMore || _hasLeasedGroup)
         {
             await WaitForTurnAsync(turn, requests, needed);
         }
@@ -377,6 +383,7 @@ internal sealed class DequeueLoop(
                         window.OnLeased(message.Ready);
                     }
 
+                    _hasLeasedGroup = taken.Exists(message => message.Ready.Name.Group is not null);
                     _mayHaveMore = ready.Count == CountWanted(requests) || taken.Count < ready.Count;
                 }
 
