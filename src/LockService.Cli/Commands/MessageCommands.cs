@@ -131,14 +131,17 @@ internal static class MessageCommands
         QueueReply queue = await QueueAdminCommands.ReadAsync(context, context.Get(s_queue));
         QueueMessageReply? message = await context.Client.Queues.Messages.GetAsync(queue.Name, context.Get(s_message));
         bool wasLast = queue.Settings.MaxDeliveries > 0 && message?.DeliveryCount >= queue.Settings.MaxDeliveries;
+        string unlessExpired = message?.ExpiresInMs is { } ttl ? $" Its TTL ends in {ResourceKind.Time(ttl)}, which deletes it." : "";
         return message switch
         {
             null => "It has left the queue.",
+            { Revoked: true } when message.ExpiresInMs <= message.RemainingMs =>
+                $"It is deleted in {ResourceKind.Time(message.RemainingMs)}, because its TTL ends before its lease does.",
             { Revoked: true } when wasLast =>
                 $"It becomes a dead letter in {ResourceKind.Time(message.RemainingMs)}, when its lease has run out.",
             { Revoked: true } =>
-                $"It returns in {ResourceKind.Time(message.RemainingMs)}, when its lease has run out, plus the queue's backoff.",
-            { State: "delayed", AvailableAt: { } at } => $"It returns at {ResourceKind.Timestamp(at)}.",
+                $"It returns in {ResourceKind.Time(message.RemainingMs)}, when its lease has run out, plus the queue's backoff.{unlessExpired}",
+            { State: "delayed", AvailableAt: { } at } => $"It returns at {ResourceKind.Timestamp(at)}.{unlessExpired}",
             _ => Describe(message),
         };
     }

@@ -57,6 +57,19 @@ public sealed class QueueAdminCommandsTests(ServiceFixture service)
         Assert.Matches("max-hold +10m", output);
     }
 
+    [Theory]
+    [InlineData(10, "It is deleted in (59|60) min")]
+    [InlineData(120, "It returns in (59|60) min.* Its TTL ends in ")]
+    public async Task Revocation_promises_no_return_after_the_TTL_of_the_message(int minutes, string expected)
+    {
+        await using LockServiceClient client = service.NewClient();
+        string queue = $"ttl-{minutes}";
+        EnqueueResult sent = await client.Queues.EnqueueAsync(queue, 1, new EnqueueOptions { Ttl = TimeSpan.FromMinutes(minutes) });
+        Assert.Equal(0, (await QueueAsync($"dequeue {queue} --ttl 1h")).ExitCode);
+
+        Assert.Matches(expected, (await QueueAsync($"revoke {queue} {sent.MessageId}")).Errors);
+    }
+
     [Fact]
     public async Task Hung_consumer_is_found_and_its_delivery_is_revoked()
     {
