@@ -3,6 +3,7 @@ using System.Text;
 using LockService.Contracts;
 using LockService.Contracts.Queues;
 using LockService.Testing;
+using Microsoft.Extensions.Logging.Testing;
 using Xunit;
 
 namespace LockService.Client.Tests;
@@ -43,6 +44,21 @@ public sealed class QueueClientTests(ServiceFixture service) : IClassFixture<Ser
 
         Assert.Equal("m", (await client.Queues.Messages.ListGroupAsync("q", "a&b").SingleAsync()).MessageId);
         Assert.Equal("?state=ready&groupId=a%26b&after=2", paged.Addresses.Last().Query);
+    }
+
+    [Fact]
+    public async Task Purge_of_a_group_warns_of_its_leased_message()
+    {
+        var logger = new FakeLogger<LockServiceClient>();
+        await using var client = new LockServiceClient(new LockServiceOptions { Url = service.Address }, logger);
+        await client.Queues.EnqueueAsync("running", 1, new EnqueueOptions { GroupId = "a" });
+        using var http = new HttpClient();
+        using HttpResponseMessage leased = await http.PostAsync(new Uri(service.Address, "/v1/queues/running/dequeue"), content: null);
+        leased.EnsureSuccessStatusCode();
+
+        Assert.Equal(0, await client.Queues.Messages.PurgeGroupAsync("running", "a"));
+
+        Assert.Contains(logger.Collector.GetSnapshot(), line => line.Message.Contains("kept 1 leased", StringComparison.Ordinal));
     }
 
     [Fact]
