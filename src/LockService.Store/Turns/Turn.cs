@@ -31,6 +31,9 @@ internal sealed class Turn(TurnTaking turns, string[] resources, TimeProvider cl
     /// <summary>The id of the turn that this writer has requested and not yet ended; null if there is none.</summary>
     private string? _ticket;
 
+    /// <summary>Whether the resources are contended, so that a write needs a turn.</summary>
+    internal bool IsNeeded => _conflicts >= ConflictsBeforeRequest || Array.Exists(resources, turns.Queues.HasTurns);
+
     /// <summary>Whether the writer has a turn that has not timed out.</summary>
     private bool IsHeld => _ticket is { } ticket && Array.TrueForAll(resources, resource => turns.Queues.Contains(resource, ticket));
 
@@ -41,8 +44,7 @@ internal sealed class Turn(TurnTaking turns, string[] resources, TimeProvider cl
     /// </returns>
     internal async ValueTask<bool> WaitAsync(Deadline deadline)
     {
-        bool isContended = _conflicts >= ConflictsBeforeRequest || Array.Exists(resources, turns.Queues.HasTurns);
-        if (!isContended || IsHeld || resources.Length == 0)
+        if (!IsNeeded || IsHeld || resources.Length == 0)
         {
             return false;
         }

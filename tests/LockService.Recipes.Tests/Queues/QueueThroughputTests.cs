@@ -92,21 +92,46 @@ public sealed class QueueThroughputTests
         });
 
     /// <summary>The near instance leases all ready messages with each write, and its acks then unblock the next ones.</summary>
+    /// <remarks>At 100 ms, loading a queue for the first time, two conflicts and the first turn take longer than a dequeue's deadline.</remarks>
     [Theory]
-    [InlineData(6, 60)]
-    public Task Instance_that_keeps_up_with_few_groups_does_not_starve_a_distant_instance(int groups, int distantRoundTripMs) =>
+    [InlineData(6, 60, 0)]
+    [InlineData(12, 50, 0)]
+    [InlineData(12, 100, 5)]
+    public Task Instance_that_keeps_up_with_few_groups_does_not_starve_a_distant_instance(
+        int groups,
+        int distantRoundTripMs,
+        int warmUpSeconds
+    ) =>
         Scenario.RunAsync(async cluster =>
         {
             var load = new QueueLoad(cluster, instanceCount: 2, TimeSpan.FromMilliseconds(10));
             await load.PrepareAsync(["q"], 3_000, groups);
             load.SetRoundTrip(instance: 1, TimeSpan.FromMilliseconds(distantRoundTripMs));
             load.StartConsumers(16, 3, _ => "q");
+            await cluster.PassAsync(TimeSpan.FromSeconds(warmUpSeconds));
+            load.Failures.Clear();
 
             await cluster.PassAsync(TimeSpan.FromSeconds(4));
             await load.StopAsync();
 
             Assert.Empty(load.Failures);
             Assert.InRange(load.Messages, 100, 2_999);
+        });
+
+    [Fact]
+    public Task Instance_that_keeps_up_with_its_producers_does_not_starve_a_distant_instance() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            var load = new QueueLoad(cluster, instanceCount: 2, TimeSpan.FromMilliseconds(10));
+            await load.PrepareAsync(["q"], messagesEach: 0);
+            load.SetRoundTrip(instance: 1, TimeSpan.FromMilliseconds(60));
+            load.StartProducers(count: 1, messages: 2, "q");
+            load.StartConsumers(16, 3, _ => "q");
+
+            await cluster.PassAsync(TimeSpan.FromSeconds(4));
+            await load.StopAsync();
+
+            Assert.Empty(load.Failures);
         });
 
     [Fact]

@@ -97,16 +97,10 @@ internal sealed class DequeueLoop(
     private long? _contendedAt;
 
     /// <summary>
-    /// Whether the last write left ready messages. If it left none, the loop requests a turn only after a conflict. Otherwise the idle
-    /// consumers of two instances would request turns to read an empty queue, each because it sees the turns of the other.
+    /// Whether the last write left ready messages. If it left none, the loop waits for a turn only once it has found a message. Otherwise
+    /// the idle consumers of two instances would request turns to read an empty queue, each because it sees the turns of the other.
     /// </summary>
     private bool _mayHaveMore;
-
-    /// <summary>
-    /// Whether the last write leased a message of a group. The loop then always respects turns, because each ack can make another message
-    /// ready. Otherwise an instance that leases those at once would starve a slower instance, whose writes would all conflict.
-    /// </summary>
-    private bool _hasLeasedGroup;
 
     /// <summary>Whether requests wait although messages are ready: for a place, or because the last write was full.</summary>
     private volatile bool _isBacklogged;
@@ -292,11 +286,18 @@ internal sealed class DequeueLoop(
 
         // Dequeues do not conflict with enqueues, whose turns have the pointer's path as their key. The suffix makes a separate key.
         using Turn turn = turns.Begin(tailCache.Pointer + ResourceName.Reserved);
-        if (_mayHaveMore || _hasLeasedGroup)
+        if (!_mayHaveMore && turn.IsNeeded)
         {
-            await WaitForTurnAsync(turn, requests, needed);
+            if (await TakeReadyAsync(requests, needed, retriesFirst: false) is not (_, List<ReadyMessage> found))
+            {
+                _isBacklogged = false;
+                return requests.Count == 0;
+            }
+
+            window.PutBack(found);
         }
 
+        await WaitForTurnAsync(turn, requests, needed);
         while (await LeaseNextAsync(requests, needed, turn, quotaClass, isFull) is (VersionedTail tail, LeasingResult result))
         {
             if (result == LeasingResult.Leased)
@@ -383,7 +384,6 @@ internal sealed class DequeueLoop(
                         window.OnLeased(message.Ready);
                     }
 
-                    _hasLeasedGroup = taken.Exists(message => message.Ready.Name.Group is not null);
                     _mayHaveMore = ready.Count == CountWanted(requests) || taken.Count < ready.Count;
                 }
 
