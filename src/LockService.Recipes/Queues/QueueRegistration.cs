@@ -32,7 +32,8 @@ internal static class QueueRegistration
         services.AddSingleton<TransitionWriter>();
         services.AddSingleton<QueueTransactions>();
         services.AddSingleton<DeliveryLifecycle>();
-        services.AddSingleton<IExpiryHandler, DeliveryExpiryHandler>();
+        services.AddSingleton<DeliveryExpiryHandler>();
+        services.AddSingleton<IExpiryHandler>(provider => provider.GetRequiredService<DeliveryExpiryHandler>());
         services.AddSingleton<DelayTimers>();
         services.AddSingleton<TtlTimers>();
         services.AddSingleton<MessageBodyCache>();
