@@ -28,7 +28,8 @@ internal static class OperationPermission
             { Kind: { } kind } => $"`{verb}` on at least one name in `{kind}`. The response has only the resources that you may read.",
             { AnyKindOf: { } kinds } => $"`{verb}` on at least one name in any of `{string.Join("`, `", kinds)}`.",
             _ when path.StartsWith("v1/leases/", StringComparison.Ordinal) => $"`{verb}` on the resource of every lease in the request.",
-            _ => $"`{verb}` on the resource of every lease in the request, and on every other resource the permission that the description of its field states.",
+            _ =>
+                $"`{verb}` on the resource of every lease in the request, and on every other resource the permission that the description of its field states.",
         };
     }
 }
