@@ -67,9 +67,6 @@ internal sealed class DequeueLoop(
     /// <summary>How often waiting requests read the queue without a watch event, in case an event is late.</summary>
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long the queue stays watched after the last request arrived.</summary>
-    private static readonly TimeSpan s_watchLinger = TimeSpan.FromSeconds(2);
-
     /// <summary>How long the loop reads before each write after an order check has failed, because it would probably fail again.</summary>
     private static readonly TimeSpan s_readFirstTime = TimeSpan.FromSeconds(5);
 
@@ -82,12 +79,9 @@ internal sealed class DequeueLoop(
     /// <summary>How long after a conflict or a turn the loop assumes that another instance leases messages while it waits for a place.</summary>
     private static readonly TimeSpan s_contendedTime = TimeSpan.FromSeconds(30);
 
-    private readonly Lock _gate = new();
-    private readonly List<PendingDequeue> _requests = [];
+    private readonly DequeueRequests _pending = new(clock);
     private QueueWatcher? _watcher;
-    private bool _running;
     private bool _mustRefresh;
-    private long _lastWanted;
     private Deadline _windowValidUntil = Deadline.After(s_maxWindowAge, clock);
 
     /// <summary>The timestamp of the last failed order check; null if none has failed.</summary>
@@ -101,9 +95,6 @@ internal sealed class DequeueLoop(
     /// the idle consumers of two instances would request turns to read an empty queue, each because it sees the turns of the other.
     /// </summary>
     private bool _mayHaveMore;
-
-    /// <summary>Whether requests wait although messages are ready: for a place, or because the last write was full.</summary>
-    private volatile bool _isBacklogged;
 
     /// <summary>How fresh the window is for the requests that <see cref="TakeAsync"/> is serving.</summary>
     private WindowFreshness _freshness;
@@ -125,30 +116,22 @@ internal sealed class DequeueLoop(
     }
 
     /// <summary>Whether no dequeue request is pending.</summary>
-    internal bool IsIdle => !Volatile.Read(ref _running);
+    internal bool IsIdle => _pending.IsIdle;
 
-    /// <summary>The window's <see cref="ReadyWindow.IsAmongRetries"/> when the loop last stopped. Other threads may read it.</summary>
+    /// <summary>The window's <see cref="ReadyWindow.IsAmongRetries"/> after the loop's last round. Other threads may read it.</summary>
     internal bool IsAmongRetries { get; private set; }
 
     /// <summary>Adds a request, and starts the loop if it is not running.</summary>
     internal void Add(PendingDequeue request)
     {
-        lock (_gate)
+        bool mustStart = _pending.Add(request);
+        inbox.Signal();
+        if (!mustStart)
         {
-            _requests.Add(request);
-            inbox.Signal();
-            _lastWanted = clock.GetTimestamp();
-            if (_running)
-            {
-                // The request waits behind those of other clients.
-                request.Context.ReleaseWorkSlot();
-                return;
-            }
-
-            _running = true;
+            return;
         }
 
-        _watcher ??= new QueueWatcher(tailCache, inbox, store, background, clock, IsWanted);
+        _watcher ??= new QueueWatcher(tailCache, inbox, store, background, clock, _pending.IsWanted);
 
         // Start returns true if the queue was not being watched. Changes by other instances may then have been missed, so the loop must
         // re-read the queue.
@@ -163,22 +146,8 @@ internal sealed class DequeueLoop(
     /// <summary>Makes the loop check its requests, because this instance has begun to drain.</summary>
     internal void Wake() => inbox.Signal();
 
-    /// <summary>Rejects a request that has reached its deadline behind other requests. The loop itself handles any other delay.</summary>
-    internal void OnDeadline(PendingDequeue request)
-    {
-        if (_isBacklogged)
-        {
-            request.RejectAsOverloaded();
-        }
-    }
-
-    private bool IsWanted()
-    {
-        lock (_gate)
-        {
-            return _running || clock.GetElapsedTime(_lastWanted) < s_watchLinger;
-        }
-    }
+    /// <inheritdoc cref="DequeueRequests.OnDeadline"/>
+    internal void OnDeadline(PendingDequeue request) => _pending.OnDeadline(request);
 
     private async Task RunAsync()
     {
@@ -191,7 +160,7 @@ internal sealed class DequeueLoop(
             catch (Exception e)
             {
                 background.ReportIfBug(WorkName, e);
-                _isBacklogged = false;
+                _pending.EndBacklog();
                 window.Reset();
                 requests.FailAll(e);
             }
@@ -202,19 +171,10 @@ internal sealed class DequeueLoop(
     /// <param name="signal">Completes at the next new request or change of the queue.</param>
     private List<PendingDequeue> PendingRequests(out Task signal)
     {
-        lock (_gate)
-        {
-            signal = inbox.NextSignalAsync();
-            _requests.RemoveAll(request => request.IsCompleted);
-            if (_requests.Count == 0)
-            {
-                _isBacklogged = false;
-                IsAmongRetries = window.IsAmongRetries;
-                _running = false;
-            }
-
-            return [.. _requests];
-        }
+        // Take the signal first, so that a request is either in the list or completes the signal.
+        signal = inbox.NextSignalAsync();
+        IsAmongRetries = window.IsAmongRetries;
+        return _pending.NextRound();
     }
 
     /// <summary>
@@ -223,7 +183,11 @@ internal sealed class DequeueLoop(
     /// </summary>
     private async Task ServeAsync(List<PendingDequeue> requests, Task signal)
     {
-        ReturnSlots(requests.FindAll(request => request.IsSuspected));
+        foreach (PendingDequeue request in requests.Where(request => request.IsSuspected))
+        {
+            request.Context.ReleaseWorkSlot();
+        }
+
         requests.RemoveAll(request => request.IsSuspected);
 
         if (requests.Count == 0)
@@ -290,7 +254,7 @@ internal sealed class DequeueLoop(
         {
             if (await TakeReadyAsync(requests, needed, retriesFirst: false) is not (_, List<ReadyMessage> found))
             {
-                _isBacklogged = false;
+                _pending.EndBacklog();
                 return requests.Count == 0;
             }
 
@@ -303,7 +267,15 @@ internal sealed class DequeueLoop(
             if (result == LeasingResult.Leased)
             {
                 List<PendingDequeue> unserved = requests.FindAll(request => !request.IsCompleted);
-                SetBacklogged(unserved, _mayHaveMore && unserved.Count > 0);
+                if (_mayHaveMore && unserved.Count > 0)
+                {
+                    _pending.BeginBacklog(unserved);
+                }
+                else
+                {
+                    _pending.EndBacklog();
+                }
+
                 return _mayHaveMore;
             }
 
@@ -322,11 +294,11 @@ internal sealed class DequeueLoop(
                 window.Reset();
             }
 
-            Prune(requests);
+            _pending.Prune(requests);
         }
 
         _mayHaveMore = false;
-        _isBacklogged = false;
+        _pending.EndBacklog();
         return requests.Count == 0;
     }
 
@@ -398,14 +370,6 @@ internal sealed class DequeueLoop(
         }
     }
 
-    private static void ReturnSlots(List<PendingDequeue> requests)
-    {
-        foreach (PendingDequeue request in requests)
-        {
-            request.Context.ReleaseWorkSlot();
-        }
-    }
-
     private static void EndLeasing(List<TakenMessage> taken)
     {
         foreach (TakenMessage message in taken)
@@ -416,28 +380,6 @@ internal sealed class DequeueLoop(
 
     private static int CountWanted(List<PendingDequeue> requests) =>
         Math.Min(LeasingLimiter.MaxMessagesOfWrite, requests.Sum(request => request.Max));
-
-    /// <summary>Records whether the requests must wait behind others. Those that are already overdue are then rejected.</summary>
-    private void SetBacklogged(List<PendingDequeue> waiting, bool isBacklogged)
-    {
-        _isBacklogged = isBacklogged;
-        if (isBacklogged)
-        {
-            ReturnSlots(waiting);
-            Prune(waiting);
-        }
-    }
-
-    /// <summary>Fails the overdue requests, and removes all completed ones.</summary>
-    private void Prune(List<PendingDequeue> requests)
-    {
-        foreach (PendingDequeue request in requests.Where(request => request.Deadline.HasPassed(clock)))
-        {
-            OnDeadline(request);
-        }
-
-        requests.PruneToPending(clock);
-    }
 
     /// <summary>Waits once per write, not per read: a load can outlast a turn, so two instances would never write (a livelock).</summary>
     private async Task WaitForTurnAsync(Turn turn, List<PendingDequeue> requests, WindowFreshness needed)
@@ -452,7 +394,7 @@ internal sealed class DequeueLoop(
     /// <summary>The write that follows has no turn. Waiting for one would mean giving up the place, and could repeat for ever.</summary>
     private async Task WaitForPlaceAsync(LimiterSlot place, List<PendingDequeue> requests, WindowFreshness needed)
     {
-        SetBacklogged(requests, isBacklogged: true);
+        _pending.BeginBacklog(requests);
         await place.WaitAsync(CancellationToken.None);
         await CatchUpAfterWaitAsync(requests, needed);
     }
@@ -460,15 +402,10 @@ internal sealed class DequeueLoop(
     /// <summary>Replaces the requests with those that are pending now, and the messages if another instance has probably leased them.</summary>
     private async Task CatchUpAfterWaitAsync(List<PendingDequeue> requests, WindowFreshness needed)
     {
-        requests.Clear();
-        lock (_gate)
-        {
-            requests.AddRange(_requests.Where(request => !request.IsSuspected));
-        }
+        _pending.Refill(requests);
 
         // The reads so far began before the later requests arrived.
         _freshness = WindowFreshness.Cached;
-        Prune(requests);
         window.CatchUp();
         if (requests.Count == 0 || !IsWithin(s_contendedTime, _contendedAt))
         {
@@ -509,7 +446,7 @@ internal sealed class DequeueLoop(
 
             if (tail is null)
             {
-                Prune(requests);
+                _pending.Prune(requests);
                 continue;
             }
 
@@ -527,7 +464,7 @@ internal sealed class DequeueLoop(
                 needed = WindowFreshness.Synced;
             }
 
-            Prune(requests);
+            _pending.Prune(requests);
         }
 
         return null;
@@ -615,7 +552,7 @@ internal sealed class DequeueLoop(
                 window.Reset();
                 break;
             case LeasingResult.Failed:
-                _isBacklogged = false;
+                _pending.EndBacklog();
                 window.Reset();
                 break;
         }
