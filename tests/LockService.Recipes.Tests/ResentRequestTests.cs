@@ -64,12 +64,25 @@ public sealed class ResentRequestTests
             Assert.InRange(cost.RoundTrips, 1, 10);
         });
 
-    /// <summary>The first increments and nacks can fail on a directory that the instance does not know yet.</summary>
+    /// <summary>The first increments can fail on a directory that the instance does not know yet.</summary>
     [Theory]
     [Trait("Category", "Integration")]
     [MemberData(nameof(Kinds))]
     public Task Copies_at_one_instance_do_not_conflict(string kind) =>
-        Scenario.RunAsync(async cluster => Assert.InRange((await MeasureAsync(cluster, kind, instanceCount: 1)).Resends, 0, 2));
+        Scenario.RunAsync(async cluster =>
+        {
+            Cost cost = await MeasureAsync(cluster, kind, instanceCount: 1, createsDirectoryFirst: kind is "nack" or "join with a key");
+
+            Assert.InRange(cost.Resends, 0, 2);
+        });
+
+    /// <summary>The four pipelines send such writes at the same time, so none learns of the directory from another's failure.</summary>
+    [Theory]
+    [Trait("Category", "Integration")]
+    [InlineData("nack")]
+    [InlineData("join with a key")]
+    public Task Writes_that_all_create_one_directory_cost_no_more_resends_than_there_are_pipelines(string kind) =>
+        Scenario.RunAsync(async cluster => Assert.InRange((await MeasureAsync(cluster, kind, instanceCount: 1)).Resends, 0, 4));
 
     [Theory]
     [Trait("Category", "Integration")]
@@ -129,7 +142,7 @@ public sealed class ResentRequestTests
         });
 
     /// <summary>Sends each copy to the next instance. All copies must succeed.</summary>
-    private static async Task<Cost> MeasureAsync(VirtualCluster cluster, string kind, int instanceCount)
+    private static async Task<Cost> MeasureAsync(VirtualCluster cluster, string kind, int instanceCount, bool createsDirectoryFirst = false)
     {
         // With equal latencies, two instances would run in lockstep and rarely conflict.
         VirtualNetwork[] networks = [.. Enumerable.Range(0, instanceCount).Select(_ => cluster.NewNetwork())];
@@ -140,6 +153,12 @@ public sealed class ResentRequestTests
         Request[] requests = await Task.WhenAll(
             Enumerable.Range(0, Clients).Select(client => PrepareAsync(instances[0], kind, $"{client}"))
         );
+        if (createsDirectoryFirst)
+        {
+            Request earlier = await PrepareAsync(instances[0], kind, "earlier");
+            await earlier(instances[0]);
+        }
+
         long resendsBefore = instances.Sum(ResendsOf);
         Array.ForEach(networks, network => network.Stall(s_pause));
         TimeSpan resumesAt = cluster.Now + s_pause;
