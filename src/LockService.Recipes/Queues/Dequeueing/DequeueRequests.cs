@@ -2,7 +2,7 @@ using LockService.Store.Batching.Writes;
 
 namespace LockService.Recipes.Queues.Dequeueing;
 
-/// <summary>The pending dequeues of one <see cref="DequeueLoop"/> in arrival order, and what happens to those that wait behind others.</summary>
+/// <summary>Holds the pending dequeues of one <see cref="DequeueLoop"/> in arrival order, and fails the overdue requests.</summary>
 /// <remarks>Thread-safe. The lists that its methods take and return belong to the loop.</remarks>
 internal sealed class DequeueRequests(TimeProvider clock)
 {
@@ -64,7 +64,7 @@ internal sealed class DequeueRequests(TimeProvider clock)
         }
     }
 
-    /// <summary>Replaces the loop's requests with those that can be served now, including the ones that have arrived since.</summary>
+    /// <summary>Refills the list with the requests that can be served now, including new arrivals.</summary>
     internal void Refill(List<PendingDequeue> served)
     {
         served.Clear();
