@@ -45,7 +45,9 @@ public sealed class HelpPageAndUsageErrorTests
     [InlineData("counter add builds", "unknown command 'add'.\nCommands of 'lockctl counter': increment, get,")]
     [InlineData("lock", "a command is required.\nCommands of 'lockctl lock': acquire, renew, release, force-release,")]
     [InlineData("lock acquire --frobnicate 3 report", "unknown option '--frobnicate'.")]
-    [InlineData("queue enqueue a 1 --priority high", "high")]
+    [InlineData("queue enqueue a 1 --priority high", "'high' for option '--priority' as a whole number.")]
+    [InlineData("queue redrive a --if-count all", "'all' for option '--if-count' as a whole number.")]
+    [InlineData("counter set a 1.5", "as a whole number.")]
     [InlineData("queue messages a --state redy", "\n  'ready'\n  'delayed'")]
     [InlineData("completion bsh", "\n  'bash'")]
     public void Usage_error_names_the_mistake_and_lists_the_known_commands(string commandLine, string expected) =>
