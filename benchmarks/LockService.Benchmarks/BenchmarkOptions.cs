@@ -32,7 +32,7 @@ internal sealed record BenchmarkOptions
           --against EXECUTABLE   all but libraries, failover and zookeeper: alternate with this build. Its figures are not written to --page (none)
           --rows A,B             every section but startup and zookeeper: only these rows. An unknown name prints the list (all rows)
           --systems A,B          queues: only these of one, two (instances on ZooKeeper), rabbitmq, postgres, embedded, postgres-single (all)
-          --warm-up S            deployed, libraries, queues, startup: the warm-up of ZooKeeper's JIT compilers, in seconds (120)
+          --warm-up S            deployed, libraries, holders, queues, startup: the warm-up of ZooKeeper's JIT compilers, in seconds (120)
           --rounds N             deployed, libraries, embedded, queues, startup: the number of rounds. failover: the trials with a frozen leader (3)
           --seconds S            deployed, libraries, embedded, queues: the length of a round (2)
           --load-seconds S       startup: the time until full speed is measured, and under the CPU limit (60). surge: its length (30).

@@ -35,7 +35,7 @@ try
         "all" => () => RunAllAsync(options),
         "deployed" => OnNewEnsemble(new DeployedSection(options).RunAsync),
         "libraries" => OnNewEnsemble(new LibrariesSection(options, options.WarmUp).RunAsync),
-        "holders" => OnNewEnsemble(new HoldersSection(options).RunAsync),
+        "holders" => OnNewEnsemble(ensemble => new HoldersSection(options).RunAsync(ensemble, options.WarmUp)),
         "embedded" => new EmbeddedSection(options).RunAsync,
         "queues" => new QueuesSection(options).RunAsync,
         "startup" => OnNewEnsemble(ensemble => new StartupSection(options, ensemble).RunAsync(options.WarmUp)),
@@ -71,7 +71,7 @@ static async Task RunAllAsync(BenchmarkOptions options)
         await new LibrariesSection(options, options.WarmUp / 2).RunAsync(ensemble);
         await new StartupSection(options, ensemble).RunAsync(warmUp: TimeSpan.FromSeconds(5));
         await new ZooKeeperClientsSection(options).RunAsync(ensemble);
-        await new HoldersSection(options).RunAsync(ensemble);
+        await new HoldersSection(options).RunAsync(ensemble, warmUp: TimeSpan.FromSeconds(5));
     }
 
     await new EmbeddedSection(options).RunAsync();

@@ -17,23 +17,38 @@ internal sealed class HoldersSection(BenchmarkOptions options)
 
     private readonly IReadOnlyList<Row> _rows = options.Choose(s_rows, row => row.Key);
 
-    internal async Task RunAsync(ZooKeeperEnsemble ensemble)
+    internal async Task RunAsync(ZooKeeperEnsemble ensemble, TimeSpan warmUp)
     {
+        // While the JIT compilers of ZooKeeper and of this program are at work, a renewal takes several times as long.
+        await MeasureAsync(ensemble, s_rows[0], options.Builds[0], "/holders-warm-up", warmUp);
+
         List<(string[] Head, string[] Cells)> lines = [];
         foreach (Row row in _rows)
         {
-            foreach ((string build, string executable) in options.Builds)
+            foreach ((string Name, string Executable) build in options.Builds)
             {
-                ZooKeeperServer leader = await ensemble.LeaderAsync();
-                await using var service = new ServiceDeployment(build, leader.Port);
-                await service.StartAsync(executable, $"/holders-{lines.Count}");
-                lines.Add((row.Head, await row.MeasureAsync(service, leader, options.LoadTime ?? TimeSpan.FromSeconds(20))));
+                TimeSpan duration = options.LoadTime ?? TimeSpan.FromSeconds(20);
+                lines.Add((row.Head, await MeasureAsync(ensemble, row, build, $"/holders-{lines.Count}", duration)));
                 await Console.Error.WriteLineAsync(string.Join(" | ", lines[^1].Cells));
             }
         }
 
         Table[] tables = [.. lines.GroupBy(line => line.Head, line => line.Cells, (head, cells) => new Table(head, [.. cells]))];
         Report.Write(options, "holders", await ensemble.DescribeAsync(), tables);
+    }
+
+    private static async Task<string[]> MeasureAsync(
+        ZooKeeperEnsemble ensemble,
+        Row row,
+        (string Name, string Executable) build,
+        string root,
+        TimeSpan duration
+    )
+    {
+        ZooKeeperServer leader = await ensemble.LeaderAsync();
+        await using var service = new ServiceDeployment(build.Name, leader.Port);
+        await service.StartAsync(build.Executable, root);
+        return await row.MeasureAsync(service, leader, duration);
     }
 
     /// <param name="Key">The name for the <c>--rows</c> option.</param>
