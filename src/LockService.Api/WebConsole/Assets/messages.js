@@ -77,7 +77,7 @@ export function messages(name, subject) {
     ];
   };
 
-  /** A purge keeps a leased message and later arrivals, so the list goes on to show them. */
+  /** A purge keeps a leased message and later arrivals, so the list still shows them. */
   function showRest() {
     showGroup(groupId, "all");
     isCancelled = true;

@@ -399,7 +399,7 @@ internal sealed class DequeueLoop(
         await CatchUpAfterWaitAsync(requests, needed);
     }
 
-    /// <summary>Replaces the requests with those that are pending now, and the messages if another instance has probably leased them.</summary>
+    /// <summary>Collects the pending requests again, and reloads the messages if another instance has probably leased them.</summary>
     private async Task CatchUpAfterWaitAsync(List<PendingDequeue> requests, WindowFreshness needed)
     {
         _pending.Refill(requests);

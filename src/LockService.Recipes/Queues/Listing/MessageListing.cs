@@ -191,7 +191,7 @@ internal sealed class MessageListing(TtlTimers ttls, QueueStore store, DeliveryE
 
         return (found, null);
 
-        // An expired message is shown while it is leased. Without a state, only its record tells.
+        // An expired message is shown while it is leased. Without a state, only its record shows that.
         IEnumerable<MessageName> NamesIn(SegmentContent content, long now) =>
             state is { } only ? content.Live(only, now) : content.On(QueueFolder.Messages).OrderBy(name => name.Number);
 
