@@ -15,6 +15,7 @@ namespace LockService.Recipes.Queues;
 /// </summary>
 internal sealed class ConsumerRequestHandler(
     DeliveryOperations operations,
+    LeasingLimiter limiter,
     IdempotentRequests idempotency,
     StoreQuotas quotas,
     SharedClock sharedClock,
@@ -72,8 +73,7 @@ internal sealed class ConsumerRequestHandler(
                     cancellationToken
                 );
             },
-            async (outcome, deadline) =>
-                (await operations.ReplayAsync(queue.TailCache, QueueOutcomeSerializer.Parse(outcome.Json), lease, deadline), true)
+            async (outcome, deadline) => (await ReplayAsync(queue, QueueOutcomeSerializer.Parse(outcome.Json), lease, deadline), true)
         );
     }
 
@@ -130,6 +130,28 @@ internal sealed class ConsumerRequestHandler(
     ) => operations.ExtendAsync(queue.TailCache, leaseIds, lease ?? TimeSpan.Zero, NewDeadline(), cancellationToken);
 
     private Deadline NewDeadline() => Deadline.After(options.StoreDeadline, clock);
+
+    /// <summary>Waits for a place until the given deadline, and then replays the dequeue with a new deadline.</summary>
+    private async Task<IReadOnlyList<LeasedMessage>> ReplayAsync(
+        LocalQueue queue,
+        IReadOnlyList<string> leaseIds,
+        TimeSpan lease,
+        Deadline deadline
+    )
+    {
+        using LimiterSlot place = limiter.RequestReplayPlace(RequestContext.Current.Client, leaseIds);
+        if (!place.IsHeld)
+        {
+            RequestContext.Current.ReleaseWorkSlot();
+            using var overdue = new CancellationTokenSource(deadline.Remaining(clock), clock);
+            if (!await place.WaitAsync(overdue.Token))
+            {
+                throw new OverloadedException();
+            }
+        }
+
+        return await operations.ReplayAsync(queue.TailCache, leaseIds, lease, NewDeadline());
+    }
 
     private async Task<IReadOnlyList<LeasedMessage>> WaitForMessagesAsync(
         LocalQueue queue,

@@ -76,7 +76,7 @@ internal sealed class DeliveryOperations(
         async Task<Outcome> RunAsync(Deadline deadline)
         {
             await work();
-            return new Outcome([], []);
+            return Outcome.None;
         }
     }
 
@@ -125,24 +125,20 @@ internal sealed class DeliveryOperations(
     )
     {
         Outcome restarted = await RestartAsync(tailCache, leaseIds, lease, Change.Replay, deadline, CancellationToken.None);
-        DeliveryId[] held = Array.FindAll(Parse(leaseIds), restarted.Changed.Contains);
+        DeliveryId[] held = Array.FindAll(Parse(leaseIds), restarted.Changed.ContainsKey);
         if (held.Length == 0 || tailCache.Tail is not { } tail)
         {
             return [];
         }
 
         MessageName[] names = [.. held.Select(id => id.Message)];
-        NodeData?[][] read = await store.ReadAsync(
-            tail.Tree,
-            (reader, token) => Task.WhenAll(reader.ReadBodiesAsync(names, token), reader.ReadRecordsAsync(names, token)),
-            deadline
-        );
+        NodeData?[] bodies = await store.ReadAsync(tail.Tree, (reader, token) => reader.ReadBodiesAsync(names, token), deadline);
         var messages = new List<LeasedMessage>();
-        for (int i = 0; i < held.Length; i++)
+        foreach ((DeliveryId id, NodeData? body) in held.Zip(bodies))
         {
-            if (read[0][i] is { } message && VersionedDelivery.From(names[i], read[1][i]) is { } delivery)
+            if (body is { } node)
             {
-                messages.Add(LeasedMessage.Of(held[i], MessageContent.Of(held[i].Message, message), delivery.Record.DeliveryCount, lease));
+                messages.Add(LeasedMessage.Of(id, MessageContent.Of(id.Message, node), restarted.Changed[id].Record.DeliveryCount, lease));
             }
         }
 
@@ -211,7 +207,7 @@ internal sealed class DeliveryOperations(
         {
             if (await FindAsync(tailCache, wanted, useCache, deadline) is not { } tail)
             {
-                return new(new Outcome([], []));
+                return new(Outcome.None);
             }
 
             IReadOnlyDictionary<DeliveryId, VersionedDelivery> held = await FindHeldAsync(tail.Tree, wanted, useCache, deadline);
@@ -229,7 +225,7 @@ internal sealed class DeliveryOperations(
 
             if (held.Count == 0)
             {
-                return new(new Outcome([], outOfTime));
+                return new(new Outcome(held, outOfTime));
             }
 
             long now = sharedClock.Now;
@@ -240,7 +236,7 @@ internal sealed class DeliveryOperations(
                 ),
             ];
             int? rulesVersion = isExtension ? tail.Record.DeliveryRulesVersion : null;
-            return deliveries.Plan(new Outcome([.. held.Keys], outOfTime), tail.Tree, transitions, rulesVersion: rulesVersion);
+            return deliveries.Plan(new Outcome(held, outOfTime), tail.Tree, transitions, rulesVersion: rulesVersion);
         }
     }
 
@@ -344,12 +340,14 @@ internal sealed class DeliveryOperations(
     }
 
     /// <summary>The result of one write, which several requests can share.</summary>
-    /// <param name="Changed">The leases that the write has ended or extended.</param>
+    /// <param name="Changed">The leases that the write has ended or extended, with their records from before the write.</param>
     /// <param name="OutOfTime">The leases that were not extended because they have reached <see cref="QueueSettings.MaxHold"/>.</param>
-    private sealed record Outcome(HashSet<DeliveryId> Changed, DeliveryId[] OutOfTime)
+    private sealed record Outcome(IReadOnlyDictionary<DeliveryId, VersionedDelivery> Changed, DeliveryId[] OutOfTime)
     {
+        internal static Outcome None { get; } = new(new Dictionary<DeliveryId, VersionedDelivery>(), []);
+
         /// <summary>Selects the leases that were not changed, in the order given.</summary>
         internal IReadOnlyList<string> Lost(IReadOnlyList<string> leaseIds) =>
-            [.. leaseIds.Where(leaseId => DeliveryId.Parse(leaseId) is not { } id || !Changed.Contains(id))];
+            [.. leaseIds.Where(leaseId => DeliveryId.Parse(leaseId) is not { } id || !Changed.ContainsKey(id))];
     }
 }

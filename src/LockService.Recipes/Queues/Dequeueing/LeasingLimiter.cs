@@ -1,3 +1,4 @@
+using LockService.Recipes.Queues.Storage;
 using LockService.Store;
 using LockService.Store.Commit;
 using LockService.Store.Requests;
@@ -7,9 +8,15 @@ namespace LockService.Recipes.Queues.Dequeueing;
 
 /// <summary>Bounds the size of a write that leases messages, and the messages that this instance is leasing at a time. Thread-safe.</summary>
 /// <remarks>
+/// <para>
 /// If every queue sent its write at once, an overloaded instance would commit the writes after their deadlines. Their messages would then be
 /// leased to clients that have received an error, and would use up deliveries without being processed. So a write first waits for a
 /// <em>place</em>, and its deadline starts only then. A place counts the messages that were found, because most dequeues ask for more.
+/// </para>
+/// <para>
+/// The replay of a retried dequeue needs a place too. It reads, writes and reads again, so in a crowd every second read would queue behind
+/// all first reads, and no replay would end by its deadline. Replays have their own places, because their leases are already running.
+/// </para>
 /// </remarks>
 internal sealed class LeasingLimiter(RequestSizeLimit sizeLimit, ZnodeStore store)
 {
@@ -26,6 +33,9 @@ internal sealed class LeasingLimiter(RequestSizeLimit sizeLimit, ZnodeStore stor
 
     private readonly FairLimiter _places = new(Capacity);
 
+    /// <summary>A replay reads two znodes for each message, where a first attempt reads one.</summary>
+    private readonly FairLimiter _replayPlaces = new(Capacity / 2);
+
     /// <summary>Whether several requests may share a write of this cost, in a place of the given weight.</summary>
     internal bool Fits(LeasingCost cost, int weight) =>
         cost.Operations <= WriteQueue.LargeBatchOperations
@@ -37,5 +47,14 @@ internal sealed class LeasingLimiter(RequestSizeLimit sizeLimit, ZnodeStore stor
     /// <inheritdoc cref="FairLimiter.Request" path="/summary"/>
     internal LimiterSlot RequestPlace(string client, LeasingCost cost) => _places.Request(client, WeightOf(cost));
 
-    private int WeightOf(LeasingCost cost) => cost.Messages + (int)(cost.BodyBytes * Capacity / RepliesInProgress / store.MaxReplyBytes);
+    /// <inheritdoc cref="FairLimiter.Request" path="/summary"/>
+    internal LimiterSlot RequestReplayPlace(string client, IReadOnlyList<string> leaseIds)
+    {
+        long bodyBytes = leaseIds.Sum(leaseId => DeliveryId.Parse(leaseId)?.Message.Kilobytes ?? 0) * 1024L;
+        return _replayPlaces.Request(client, WeightOf(Math.Max(1, leaseIds.Count), bodyBytes));
+    }
+
+    private int WeightOf(LeasingCost cost) => WeightOf(cost.Messages, cost.BodyBytes);
+
+    private int WeightOf(int messages, long bodyBytes) => messages + (int)(bodyBytes * Capacity / RepliesInProgress / store.MaxReplyBytes);
 }
