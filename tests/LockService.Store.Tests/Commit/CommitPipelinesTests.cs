@@ -104,6 +104,7 @@ public sealed class CommitPipelinesTests(ZooKeeperFixture zookeeper) : IClassFix
         Assert.True((await instance.CommitAsync(Creation("/again"))).Committed);
     }
 
+    /// <summary>The queue holds 74 of these writes, and the other pipelines may each have taken one out of it.</summary>
     [Fact]
     public async Task Writes_beyond_64_MiB_pending_are_rejected_at_once()
     {
@@ -112,23 +113,16 @@ public sealed class CommitPipelinesTests(ZooKeeperFixture zookeeper) : IClassFix
         Task<CommitResult> first = await StallAsync(instance);
         byte[] body = new byte[900_000];
         using var leaving = new CancellationTokenSource();
-        Task<CommitResult>[] waiting =
-        [
-            .. Enumerable
-                .Range(0, 74)
-                .Select(i =>
-                    instance.Pipelines.CommitAsync(
-                        new AtomicWrite($"{i}").Create($"/large{i}", body, CreateMode.Persistent),
-                        s_unlimited,
-                        leaving.Token
-                    )
-                ),
-        ];
 
-        await Assert.ThrowsAsync<StoreUnavailableException>(() =>
-            CommitAsync(instance, new AtomicWrite("x").Create("/refused", body, CreateMode.Persistent))
-        );
+        ILookup<bool, Task<CommitResult>> byRejection = Enumerable
+            .Range(0, 80)
+            .Select(i => new AtomicWrite($"{i}").Create($"/large{i}", body, CreateMode.Persistent))
+            .Select(write => instance.Pipelines.CommitAsync(write, s_unlimited, leaving.Token))
+            .ToLookup(write => write.IsCompleted);
 
+        Task<CommitResult>[] waiting = [.. byRejection[false]];
+        Assert.InRange(waiting.Length, 74, 74 + CommitPipelines.CommonPipelines - 1);
+        Assert.All(byRejection[true], write => Assert.IsType<StoreUnavailableException>(write.Exception?.InnerException));
         await leaving.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(waiting));
         instance.Proxy.Resume();
