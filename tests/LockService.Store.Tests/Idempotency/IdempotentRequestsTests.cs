@@ -309,6 +309,32 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
             }
         });
 
+    /// <summary>A cancelled wait may have written the record itself, so its client must not be told that nothing was applied.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Overloaded_replay_has_an_unknown_outcome_only_after_a_cancelled_wait(bool waits) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            await using CoordinationInstance instance = cluster.StartWithoutSweeps();
+            await using CoordinationInstance other = cluster.StartWithoutSweeps();
+            IdempotentRequests requests = instance.Get<IdempotentRequests>();
+            Assert.Equal(1, await KeyedIncrements.IncrementAsync(other, "k"));
+            KeyedRequest key = waits ? KeyedIncrements.Key("k").AsSingleWrite() : KeyedIncrements.Key("k");
+            Type expected = waits ? typeof(OutcomeUnknownException) : typeof(OverloadedException);
+
+            await Assert.ThrowsAsync(expected, () => requests.RunAsync(key, AttemptAsync, _ => throw new OverloadedException()));
+
+            Task<string> AttemptAsync(IdempotencyRecord? record, Deadline deadline) =>
+                requests.WaitUnlessRecordedAsync(record!, WaitAsync, Task.CompletedTask, deadline, default);
+
+            async Task<string> WaitAsync(CancellationToken stop)
+            {
+                await Task.Delay(TimeSpan.FromSeconds(1), cluster.Clock, stop);
+                return "waited";
+            }
+        });
+
     /// <summary>The record that the read finds may be the attempt's own, so the request must not count as a retry.</summary>
     [Theory]
     [InlineData(false)]
