@@ -1,6 +1,7 @@
 using LockService.Recipes.Leases;
 using LockService.Recipes.Preview.Groups;
 using LockService.Recipes.Preview.Once;
+using LockService.Recipes.Preview.Transactions;
 using LockService.Recipes.Queues;
 using LockService.Recipes.Semaphores;
 using LockService.Recipes.Testing;
@@ -123,6 +124,30 @@ public sealed class WriteIsolationTests
                     isNack ? instance.Queues.NackAsync("q", leases, TimeSpan.Zero, default) : instance.Queues.AckAsync("q", leases, default)
                 )
             );
+            await backlog;
+        });
+
+    /// <summary>The transaction is a large write, because it also enqueues a large result.</summary>
+    [Theory]
+    [InlineData("q")]
+    [InlineData("results")]
+    public Task Ack_in_a_transaction_that_waits_in_a_backlog_is_not_overtaken_by_the_expiry_of_its_lease(string resultQueue) =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = (await StartAsync(cluster, count: 1))[0];
+            await EnqueueAsync(instance, "q", 1);
+            await EnqueueAsync(instance, resultQueue, 1);
+            TimeSpan lease = TimeSpan.FromSeconds(1);
+            LeasedMessage message = Assert.Single(await instance.Queues.DequeueAsync("q", 1, lease, lease, null, default));
+            await cluster.PassAsync(lease - (4 * s_roundTrip));
+            Task backlog = FormBacklogAsync(instance, operations: 1, ManyBytes, batches: 30);
+            TransactionOperation[] operations =
+            [
+                new TransactionOperation.Ack("q", [message.LeaseId]),
+                new TransactionOperation.Enqueue(resultQueue, [new NewMessage(new byte[50_000])]),
+            ];
+
+            Assert.IsType<TransactionAnswer.Done>(await instance.Transactions.RunAsync([], operations, [], null, default));
             await backlog;
         });
 

@@ -2,6 +2,7 @@ using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Queues.Transitions;
 using LockService.Store;
+using LockService.Store.Batching;
 using LockService.Store.Commit;
 using LockService.Store.Transactions;
 using LockService.ZooKeeper;
@@ -16,6 +17,7 @@ internal sealed class AckParticipant(
     QueueTailCache tailCache,
     QueueWriter writer,
     DeliveryLifecycle deliveries,
+    Func<ExclusiveAccess> requestAccess,
     Func<Deadline, Task<(QueueTree Tree, IReadOnlyDictionary<DeliveryId, VersionedDelivery> Held)?>> find
 ) : TransactionParticipant($"{tailCache.Pointer}/leases")
 {
@@ -41,6 +43,8 @@ internal sealed class AckParticipant(
 
         return true;
     }
+
+    internal override ExclusiveAccess? RequestExclusiveAccess() => requestAccess();
 
     internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
     {

@@ -4,6 +4,8 @@ using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Queues.Transitions;
 using LockService.Store;
+using LockService.Store.Background;
+using LockService.Store.Batching;
 using LockService.Store.Instances;
 using LockService.Store.Reads;
 using LockService.ZooKeeper;
@@ -68,10 +70,10 @@ internal sealed class DeliveryOperations(
         }
     }
 
-    /// <summary>Runs work that changes a lease, after the requests for that lease which this instance is already serving.</summary>
-    internal Task RunAfterRequestsAsync(DeliveryId lease, Func<Task> work, CancellationToken cancellationToken)
+    /// <summary>Runs work that changes leases, after the requests for those leases which this instance is already serving.</summary>
+    internal Task RunAfterRequestsAsync(DeliveryId[] leases, Func<Task> work, CancellationToken cancellationToken)
     {
-        return _queue.RunAsync([lease.ToLeaseId()], terms: null, RunAsync, store.Znodes.NewDeadline(), cancellationToken);
+        return _queue.RunAsync(KeysOf(leases), terms: null, RunAsync, store.Znodes.NewDeadline(), cancellationToken);
 
         async Task<Outcome> RunAsync(Deadline deadline)
         {
@@ -81,19 +83,27 @@ internal sealed class DeliveryOperations(
     }
 
     /// <summary>Creates the participant through which a transaction on several resources can acknowledge any of these leases.</summary>
-    internal AckParticipant NewParticipant(QueueTailCache tailCache, IReadOnlyList<string> leaseIds) =>
-        new(tailCache, writer, deliveries, async deadline =>
-        {
-            DeliveryId[] wanted = Parse(leaseIds);
-            VersionedTail? tail = await FindAsync(tailCache, wanted, useCache: false, deadline);
-            if (tail is null)
+    internal AckParticipant NewParticipant(QueueTailCache tailCache, IReadOnlyList<string> leaseIds)
+    {
+        DeliveryId[] wanted = Parse(leaseIds);
+        return new(
+            tailCache,
+            writer,
+            deliveries,
+            () => RequestExclusiveAccess(wanted),
+            async deadline =>
             {
-                return null;
-            }
+                VersionedTail? tail = await FindAsync(tailCache, wanted, useCache: false, deadline);
+                if (tail is null)
+                {
+                    return null;
+                }
 
-            IReadOnlyDictionary<DeliveryId, VersionedDelivery> held = await FindHeldAsync(tail.Tree, wanted, useCache: false, deadline);
-            return (tail.Tree, held);
-        });
+                IReadOnlyDictionary<DeliveryId, VersionedDelivery> held = await FindHeldAsync(tail.Tree, wanted, useCache: false, deadline);
+                return (tail.Tree, held);
+            }
+        );
+    }
 
     /// <summary>
     /// Restarts leases. A lease's duration never decreases. Otherwise a delayed extension could commit after a longer one, and the message
@@ -182,8 +192,16 @@ internal sealed class DeliveryOperations(
     )
     {
         DeliveryId[] wanted = Parse(leaseIds);
-        string[] keys = Array.ConvertAll(wanted, id => id.ToLeaseId());
-        return _queue.RunAsync(keys, sharedTerms, until => change(wanted, until), deadline, cancellationToken);
+        return _queue.RunAsync(KeysOf(wanted), sharedTerms, until => change(wanted, until), deadline, cancellationToken);
+    }
+
+    /// <summary>Queues a transaction like any other ack, so that the expiry of its leases waits for it.</summary>
+    private ExclusiveAccess RequestExclusiveAccess(DeliveryId[] leases)
+    {
+        // If the access is not granted in time, the transaction fails at its own deadline, which is earlier.
+        var access = new ExclusiveAccess();
+        _ = RunAfterRequestsAsync(leases, access.RunAsync, CancellationToken.None).MayBeAbandoned();
+        return access;
     }
 
     private Task<Outcome> ChangeAsync(
@@ -265,6 +283,8 @@ internal sealed class DeliveryOperations(
         DeliveryId[] outOfTime = [.. held.Keys.Where(id => change == Change.Extension && held[id].Record.IsOverdue(settings, now))];
         return (held.Where(lease => !lease.Key.Message.HasExpired(now) && !outOfTime.Contains(lease.Key)).ToDictionary(), outOfTime);
     }
+
+    private static string[] KeysOf(DeliveryId[] leases) => Array.ConvertAll(leases, id => id.ToLeaseId());
 
     private static DeliveryId[] Parse(IEnumerable<string> leaseIds) =>
         [.. leaseIds.Select(DeliveryId.Parse).OfType<DeliveryId>().Distinct()];
