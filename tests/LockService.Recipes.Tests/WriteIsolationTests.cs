@@ -129,6 +129,7 @@ public sealed class WriteIsolationTests
 
     /// <summary>The transaction is a large write, because it also enqueues a large result.</summary>
     [Theory]
+    [InlineData("a")]
     [InlineData("q")]
     [InlineData("results")]
     public Task Ack_in_a_transaction_that_waits_in_a_backlog_is_not_overtaken_by_the_expiry_of_its_lease(string resultQueue) =>
@@ -149,6 +150,29 @@ public sealed class WriteIsolationTests
 
             Assert.IsType<TransactionAnswer.Done>(await instance.Transactions.RunAsync([], operations, [], null, default));
             await backlog;
+        });
+
+    /// <summary>The transactions all enqueue their results into one queue, so they run one after another.</summary>
+    [Fact]
+    public Task Extension_does_not_wait_for_the_transactions_that_acknowledge_its_leases() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = (await StartAsync(cluster, count: 1))[0];
+            string[] leases = await LeaseMessagesAsync(instance, "jobs", 8);
+            await EnqueueAsync(instance, "results", 1);
+            var result = new TransactionOperation.Enqueue("results", [new NewMessage("{}"u8.ToArray())]);
+            Task<TransactionAnswer[]> transactions = Task.WhenAll(
+                leases.Select(lease =>
+                    instance.Transactions.RunAsync([], [new TransactionOperation.Ack("jobs", [lease]), result], [], null, default)
+                )
+            );
+
+            int roundTrips = await CountRoundTripsAsync(cluster, RequestClass.Extension, async () =>
+                Assert.Empty((await instance.Queues.ExtendAsync("jobs", leases[^3..], null, default)).Lost)
+            );
+
+            Assert.InRange(roundTrips, 1, 2);
+            Assert.All(await transactions, answer => Assert.IsType<TransactionAnswer.Done>(answer));
         });
 
     /// <summary>Each of the 4,000 leases is a small write of a holder. In one pipeline, they would take 10 round trips.</summary>

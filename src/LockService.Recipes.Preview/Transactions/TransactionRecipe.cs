@@ -1,6 +1,7 @@
 using System.Text.Json;
 using LockService.Recipes.Counters;
 using LockService.Recipes.Queues;
+using LockService.Recipes.Queues.Deliveries;
 using LockService.Store;
 using LockService.Store.Commit;
 using LockService.Store.Idempotency;
@@ -94,7 +95,25 @@ internal sealed class TransactionRecipe(
 
         return await idempotency.RunAsync<TransactionAnswer>(
             key,
-            (record, deadline) => CommitAsync(conditions, then, otherwise, record, deadline, cancellationToken),
+            (record, deadline) =>
+            {
+                ParticipantMap participants = planner.Plan(conditions, all);
+                Task<TransactionAnswer> commit = CommitAsync(
+                    participants,
+                    conditions,
+                    then,
+                    otherwise,
+                    record,
+                    deadline,
+                    cancellationToken
+                );
+                foreach (AckParticipant acks in participants.All.OfType<AckParticipant>())
+                {
+                    acks.DelayExpiriesUntil(commit);
+                }
+
+                return commit;
+            },
             outcome =>
             {
                 StoredTransaction stored = JsonSerializer.Deserialize(outcome.Json.Span, StoredTransactionJson.Default.StoredTransaction)!;
@@ -111,6 +130,7 @@ internal sealed class TransactionRecipe(
     /// between the rounds, so that a transaction that keeps getting version conflicts from other instances does not starve them.
     /// </summary>
     private async Task<TransactionAnswer> CommitAsync(
+        ParticipantMap participants,
         IReadOnlyList<TransactionCondition> conditions,
         IReadOnlyList<TransactionOperation> then,
         IReadOnlyList<TransactionOperation> otherwise,
@@ -119,7 +139,6 @@ internal sealed class TransactionRecipe(
         CancellationToken cancellationToken
     )
     {
-        ParticipantMap participants = planner.Plan(conditions, [.. then, .. otherwise]);
         int attempts;
         while (true)
         {

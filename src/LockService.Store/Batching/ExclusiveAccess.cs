@@ -1,6 +1,6 @@
 namespace LockService.Store.Batching;
 
-/// <summary>A request for exclusive access to a queue of writes, such as a <see cref="BatchingQueue{T}"/>, and the access once it is granted.</summary>
+/// <summary>A request for exclusive access to a <see cref="BatchingQueue{T}"/>, and the access once it is granted.</summary>
 internal sealed class ExclusiveAccess : IDisposable
 {
     private readonly TaskCompletionSource _granted = new(TaskCreationOptions.RunContinuationsAsynchronously);

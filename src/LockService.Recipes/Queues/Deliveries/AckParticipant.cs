@@ -2,7 +2,6 @@ using LockService.Recipes.Queues.Reading;
 using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Queues.Transitions;
 using LockService.Store;
-using LockService.Store.Batching;
 using LockService.Store.Commit;
 using LockService.Store.Transactions;
 using LockService.ZooKeeper;
@@ -17,7 +16,7 @@ internal sealed class AckParticipant(
     QueueTailCache tailCache,
     QueueWriter writer,
     DeliveryLifecycle deliveries,
-    Func<ExclusiveAccess> requestAccess,
+    Action<Task> delayExpiries,
     Func<Deadline, Task<(QueueTree Tree, IReadOnlyDictionary<DeliveryId, VersionedDelivery> Held)?>> find
 ) : TransactionParticipant($"{tailCache.Pointer}/leases")
 {
@@ -25,6 +24,9 @@ internal sealed class AckParticipant(
     private (QueueTree Tree, IReadOnlyDictionary<DeliveryId, VersionedDelivery> Held)? _found;
 
     internal override bool IsUsed => _transitions.Count > 0;
+
+    /// <summary>Makes the expiry of the leases wait for the running transaction, as it waits for any other ack.</summary>
+    internal void DelayExpiriesUntil(Task transaction) => delayExpiries(transaction);
 
     /// <summary>Stages the deletion of leased messages.</summary>
     /// <returns>False if one of the leases has ended.</returns>
@@ -43,8 +45,6 @@ internal sealed class AckParticipant(
 
         return true;
     }
-
-    internal override ExclusiveAccess? RequestExclusiveAccess() => requestAccess();
 
     internal override async Task LoadAsync(IReadOnlyList<NodeData?> nodes, Deadline deadline)
     {

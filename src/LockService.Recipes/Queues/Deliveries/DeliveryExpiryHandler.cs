@@ -30,7 +30,7 @@ internal sealed class DeliveryExpiryHandler(
         (QueueTree tree, MessageName name) = QueueTree.OfDelivery(store.Root, path);
         var lease = new DeliveryId(DeliveryRecord.Parse(node.Data)?.Secret ?? "", tree.Incarnation, name);
         return operations.RunAfterRequestsAsync(
-            [lease],
+            lease,
             () => EndAsync(session, path, node.Stat.Version, cancellationToken),
             cancellationToken
         );

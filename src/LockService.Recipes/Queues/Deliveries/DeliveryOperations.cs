@@ -5,7 +5,6 @@ using LockService.Recipes.Queues.Storage;
 using LockService.Recipes.Queues.Transitions;
 using LockService.Store;
 using LockService.Store.Background;
-using LockService.Store.Batching;
 using LockService.Store.Instances;
 using LockService.Store.Reads;
 using LockService.ZooKeeper;
@@ -26,11 +25,18 @@ internal sealed class DeliveryOperations(
     QueueStore store,
     LeaseCache leaseCache,
     SharedClock sharedClock,
+    BackgroundWork background,
     CoordinationOptions options,
     TimeProvider clock
 )
 {
     private readonly HolderRequestQueue<Outcome> _queue = new(options, clock);
+
+    /// <summary>
+    /// Has an entry for each running transaction that acknowledges leases. Only expiries wait for these entries. A transaction can wait for
+    /// other resources for seconds, so it must not delay an extension in <see cref="_queue"/>.
+    /// </summary>
+    private readonly HolderRequestQueue<Outcome> _transactions = new(options, clock);
 
     private enum Change
     {
@@ -70,29 +76,23 @@ internal sealed class DeliveryOperations(
         }
     }
 
-    /// <summary>Runs work that changes leases, after the requests for those leases which this instance is already serving.</summary>
-    internal Task RunAfterRequestsAsync(DeliveryId[] leases, Func<Task> work, CancellationToken cancellationToken)
+    /// <summary>Runs work that changes a lease, after the requests for that lease which this instance is already serving.</summary>
+    internal async Task RunAfterRequestsAsync(DeliveryId lease, Func<Task> work, CancellationToken cancellationToken)
     {
-        return _queue.RunAsync(KeysOf(leases), terms: null, RunAsync, store.Znodes.NewDeadline(), cancellationToken);
-
-        async Task<Outcome> RunAsync(Deadline deadline)
-        {
-            await work();
-            return Outcome.None;
-        }
+        await RunInAsync(_transactions, [lease], () => Task.CompletedTask, cancellationToken);
+        await RunInAsync(_queue, [lease], work, cancellationToken);
     }
 
     /// <summary>Creates the participant through which a transaction on several resources can acknowledge any of these leases.</summary>
-    internal AckParticipant NewParticipant(QueueTailCache tailCache, IReadOnlyList<string> leaseIds)
-    {
-        DeliveryId[] wanted = Parse(leaseIds);
-        return new(
+    internal AckParticipant NewParticipant(QueueTailCache tailCache, IReadOnlyList<string> leaseIds) =>
+        new(
             tailCache,
             writer,
             deliveries,
-            () => RequestExclusiveAccess(wanted),
+            transaction => DelayExpiries(leaseIds, transaction),
             async deadline =>
             {
+                DeliveryId[] wanted = Parse(leaseIds);
                 VersionedTail? tail = await FindAsync(tailCache, wanted, useCache: false, deadline);
                 if (tail is null)
                 {
@@ -103,7 +103,6 @@ internal sealed class DeliveryOperations(
                 return (tail.Tree, held);
             }
         );
-    }
 
     /// <summary>
     /// Restarts leases. A lease's duration never decreases. Otherwise a delayed extension could commit after a longer one, and the message
@@ -155,6 +154,31 @@ internal sealed class DeliveryOperations(
         return messages;
     }
 
+    private void DelayExpiries(IReadOnlyList<string> leaseIds, Task transaction)
+    {
+        background.Start("delaying expiries", () => RunInAsync(_transactions, Parse(leaseIds), WaitAsync, CancellationToken.None));
+
+        // The transaction's caller handles its failure.
+        async Task WaitAsync() => await transaction.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private Task<Outcome> RunInAsync(
+        HolderRequestQueue<Outcome> queue,
+        DeliveryId[] leases,
+        Func<Task> work,
+        CancellationToken cancellationToken
+    )
+    {
+        string[] keys = Array.ConvertAll(leases, id => id.ToLeaseId());
+        return queue.RunAsync(keys, terms: null, RunAsync, store.Znodes.NewDeadline(), cancellationToken);
+
+        async Task<Outcome> RunAsync(Deadline deadline)
+        {
+            await work();
+            return Outcome.None;
+        }
+    }
+
     private Task<Outcome> RestartAsync(
         QueueTailCache tailCache,
         IReadOnlyList<string> leaseIds,
@@ -192,16 +216,8 @@ internal sealed class DeliveryOperations(
     )
     {
         DeliveryId[] wanted = Parse(leaseIds);
-        return _queue.RunAsync(KeysOf(wanted), sharedTerms, until => change(wanted, until), deadline, cancellationToken);
-    }
-
-    /// <summary>Queues a transaction like any other ack, so that the expiry of its leases waits for it.</summary>
-    private ExclusiveAccess RequestExclusiveAccess(DeliveryId[] leases)
-    {
-        // If the access is not granted in time, the transaction fails at its own deadline, which is earlier.
-        var access = new ExclusiveAccess();
-        _ = RunAfterRequestsAsync(leases, access.RunAsync, CancellationToken.None).MayBeAbandoned();
-        return access;
+        string[] keys = Array.ConvertAll(wanted, id => id.ToLeaseId());
+        return _queue.RunAsync(keys, sharedTerms, until => change(wanted, until), deadline, cancellationToken);
     }
 
     private Task<Outcome> ChangeAsync(
@@ -283,8 +299,6 @@ internal sealed class DeliveryOperations(
         DeliveryId[] outOfTime = [.. held.Keys.Where(id => change == Change.Extension && held[id].Record.IsOverdue(settings, now))];
         return (held.Where(lease => !lease.Key.Message.HasExpired(now) && !outOfTime.Contains(lease.Key)).ToDictionary(), outOfTime);
     }
-
-    private static string[] KeysOf(DeliveryId[] leases) => Array.ConvertAll(leases, id => id.ToLeaseId());
 
     private static DeliveryId[] Parse(IEnumerable<string> leaseIds) =>
         [.. leaseIds.Select(DeliveryId.Parse).OfType<DeliveryId>().Distinct()];

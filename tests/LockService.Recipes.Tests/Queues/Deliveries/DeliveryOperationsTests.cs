@@ -148,6 +148,19 @@ public sealed class DeliveryOperationsTests
         });
 
     [Fact]
+    public Task Transaction_that_also_names_a_lease_under_another_queue_is_rejected_only_if_that_branch_is_selected() =>
+        Scenario.RunAsync(async cluster =>
+        {
+            CoordinationInstance instance = cluster.Start();
+            await PutAsync(instance.Queues, Message(1));
+            var ack = new TransactionOperation.Ack("q", await LeaseAsync(instance.Queues));
+            var misplaced = new TransactionOperation.Ack("other", ack.LeaseIds);
+
+            Assert.IsType<TransactionAnswer.Rejected>(await instance.Transactions.RunAsync([], [ack, misplaced], [], null, default));
+            Assert.IsType<TransactionAnswer.Done>(await instance.Transactions.RunAsync([], [ack], [misplaced], null, default));
+        });
+
+    [Fact]
     public Task Transaction_is_rejected_if_it_acknowledges_a_lease_twice_or_after_its_end() =>
         Scenario.RunAsync(async cluster =>
         {
