@@ -166,6 +166,7 @@ public sealed class WriteIsolationTests
                     instance.Transactions.RunAsync([], [new TransactionOperation.Ack("jobs", [lease]), result], [], null, default)
                 )
             );
+            await cluster.PassAsync(4 * s_roundTrip);
 
             int roundTrips = await CountRoundTripsAsync(cluster, RequestClass.Extension, async () =>
                 Assert.Empty((await instance.Queues.ExtendAsync("jobs", leases[^3..], null, default)).Lost)

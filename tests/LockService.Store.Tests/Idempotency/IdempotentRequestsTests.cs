@@ -309,7 +309,7 @@ public sealed class IdempotentRequestsTests(ZooKeeperFixture zookeeper) : IClass
             }
         });
 
-    /// <summary>A cancelled wait may have written the record itself, so its client must not be told that nothing was applied.</summary>
+    /// <summary>A cancelled wait may have written the record itself, so its error must not say that nothing was applied.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
