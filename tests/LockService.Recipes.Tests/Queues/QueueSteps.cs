@@ -47,12 +47,12 @@ internal static class QueueSteps
         await cluster.Observer.SetDataAsync(tree.Tail, (tail with { Next = [next, .. tail.Next.Skip(1)] }).ToBytes(), -1);
     }
 
-    /// <summary>Advances the numbers of the first priorities by whole segments, as if their messages had been acknowledged long ago.</summary>
-    internal static async Task SkipSegmentsAsync(VirtualCluster cluster, int priorities, int segments)
+    /// <summary>Advances the numbers of the first priorities by this many segments, as if their messages had been acknowledged long ago.</summary>
+    internal static async Task SkipSegmentsAsync(VirtualCluster cluster, int priorities, double segments)
     {
         QueueTree tree = await TreeAsync(cluster);
         TailRecord tail = TailRecord.Parse((await cluster.Observer.GetDataAsync(tree.Tail))!.Data);
-        long[] next = [.. tail.Next.Select((number, priority) => priority < priorities ? number + (segments * SegmentName.Size) : number)];
+        long[] next = [.. tail.Next.Select((number, priority) => priority < priorities ? number + (long)(segments * SegmentName.Size) : number)];
         await cluster.Observer.SetDataAsync(tree.Tail, (tail with { Next = next }).ToBytes(), -1);
     }
 

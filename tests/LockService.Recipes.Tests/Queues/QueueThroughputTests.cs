@@ -82,6 +82,8 @@ public sealed class QueueThroughputTests
     [InlineData(3, 3, 0, 0, 0)]
     [InlineData(3, 1, 0, 0, 0)]
     [InlineData(3, 10, 50, 0, 0)]
+    [InlineData(3, 10, 1.5, 0.1, 0)]
+    [InlineData(3, 10, 50.95, 0.1, 0)]
     [InlineData(2, 10, 50, 0.1, 0)]
     [InlineData(3, 10, 0, 0.1, 0)]
     [InlineData(3, 10, 50, 0.1, 0)]
@@ -90,7 +92,7 @@ public sealed class QueueThroughputTests
     public Task Waiting_consumers_keep_up_with_messages_of_many_priorities(
         int instances,
         int priorities,
-        int usedSegments,
+        double usedSegments,
         double failureRate,
         int groups
     ) =>

@@ -7,25 +7,33 @@ namespace LockService.Recipes.Queues.Dequeueing;
 /// Finds the next ready messages other than retries, in one segment of each given priority. The priorities share their reads, and the
 /// search takes few of them however many emptied segments lie in between.
 /// </summary>
-/// <param name="reader">Reads the queue.</param>
 internal sealed class ReadySearch(QueueReader reader)
 {
+    /// <summary>The number of ready messages from which a priority has a <em>backlog</em>: dequeues will not get past it soon.</summary>
+    internal const int MinBacklog = 100;
+
     /// <summary>The number of segments, of all priorities together, whose sizes are read at once.</summary>
     private const int SizesAtOnce = 100;
 
-    /// <summary>Searches each range, and returns a result for each.</summary>
-    internal async Task<SearchResult[]> FindNextAsync(SearchRange[] ranges, CancellationToken cancellationToken)
+    /// <summary>Searches the ranges, which start with the highest priority.</summary>
+    /// <remarks>With <paramref name="mayMeetBacklog"/>, the search may spend a round trip to avoid the listings below a backlog.</remarks>
+    /// <returns>Up to two results for each range, in order. A range below a backlog may have none.</returns>
+    internal async Task<SearchResult[]> FindNextAsync(SearchRange[] ranges, bool mayMeetBacklog, CancellationToken cancellationToken)
     {
         // If the caller has just used up a segment of a backlog, the next one probably has ready messages, and is listed on that guess.
-        SearchResult[] results = await SearchAsync(ranges, range => range is { IsLong: true, Bound: 0 }, cancellationToken);
-        SearchResult[] missed = Array.FindAll(results, result => result is { Range: { IsLong: true, Bound: > 0 }, Ready: [] });
+        SearchResult[] results = await SearchAsync(ranges, range => range is { IsLong: true, Bound: 0 }, mayMeetBacklog, cancellationToken);
+        SearchRange[] missed =
+        [
+            .. results
+                .Where(result => result.Ready.Length == 0 && result.Bound < result.Range.Next)
+                .Select(result => result.Range with { Bound = result.Bound }),
+        ];
         if (missed.Length == 0)
         {
             return results;
         }
 
-        SearchResult[] located = await SearchAsync([.. missed.Select(result => result.Range)], _ => true, cancellationToken);
-        return [.. results.Except(missed), .. located];
+        return [.. results, .. await SearchAsync(missed, range => range.IsLong, mayMeetBacklog: false, cancellationToken)];
     }
 
     /// <summary>Searches segments that the caller has listed after it read the tail.</summary>
@@ -55,22 +63,40 @@ internal sealed class ReadySearch(QueueReader reader)
     private async Task<SearchResult[]> SearchAsync(
         SearchRange[] ranges,
         Predicate<SearchRange> mustLocate,
+        bool mayMeetBacklog,
         CancellationToken cancellationToken
     )
     {
-        Dictionary<SearchRange, SegmentName> chosen = await LocateAsync(Array.FindAll(ranges, mustLocate), cancellationToken);
-        foreach (SearchRange range in ranges.Where(range => !mustLocate(range)))
+        // The tail cannot tell a backlog from messages that were acknowledged long ago. But a priority is delivered in order, so a backlog
+        // reaches to its end, and the child counts of its last segments show it. They are free if the segments are listed anyway.
+        bool listsSegments = Array.Exists(ranges, mustLocate);
+        bool mayBeLarge = mayMeetBacklog && ranges.Skip(1).Sum(range => range.Next - range.Bound) > SegmentName.Size;
+        SegmentName[] ends = ranges.Length > 1 && (listsSegments || mayBeLarge) ? [.. ranges.SelectMany(range => range.LastSegments)] : [];
+        Task<SegmentName[]> listing = listsSegments ? reader.ListAsync(QueueFolder.Messages, cancellationToken) : Task.FromResult<SegmentName[]>([]);
+        Task<SegmentSizes> counting = reader.ReadSizesAsync(ends, cancellationToken, QueueReader.FoldersOfFirstDeliveries);
+        await Task.WhenAll(listing, counting);
+        SegmentSizes sizes = await counting;
+        int aboveBacklog = ranges.TakeWhile(range => range.LastSegments.Sum(sizes.ReadyExceptRetries) < MinBacklog).Count();
+        SearchRange[] reached = [.. ranges.Take(aboveBacklog + 1)];
+
+        Dictionary<SearchRange, SegmentName> chosen = await LocateAsync(
+            Array.FindAll(reached, mustLocate),
+            await listing,
+            (ends, sizes),
+            cancellationToken
+        );
+        foreach (SearchRange range in reached.Where(range => !mustLocate(range)))
         {
             chosen.Add(range, range.First);
         }
 
-        SearchRange[] toList = Array.FindAll(ranges, chosen.ContainsKey);
+        SearchRange[] toList = Array.FindAll(reached, chosen.ContainsKey);
         SegmentContent[] contents = await reader.ListForDequeueAsync(
             [.. toList.Select(range => (chosen[range], range.Next))],
             cancellationToken
         );
         SearchResult[] found = await FindInAsync([.. toList.Select((range, i) => (range, chosen[range], contents[i]))], cancellationToken);
-        return [.. found, .. ranges.Except(toList).Select(range => new SearchResult(range, [], range.Next, Listed: null))];
+        return [.. found, .. reached.Except(toList).Select(range => new SearchResult(range, [], range.Next, Listed: null))];
     }
 
     /// <summary>Uses the segments' child counts to find each range's first segment with ready messages. A range without one is left out.</summary>
@@ -78,15 +104,14 @@ internal sealed class ReadySearch(QueueReader reader)
     /// A range's last segment is chosen even if its counts show no ready message. The counts are not a snapshot, so a message that is
     /// enqueued and leased between two of the reads makes the number of ready messages too low.
     /// </remarks>
-    private async Task<Dictionary<SearchRange, SegmentName>> LocateAsync(SearchRange[] ranges, CancellationToken cancellationToken)
+    private async Task<Dictionary<SearchRange, SegmentName>> LocateAsync(
+        SearchRange[] ranges,
+        SegmentName[] existing,
+        (SegmentName[] Segments, SegmentSizes Sizes) counted,
+        CancellationToken cancellationToken
+    )
     {
         Dictionary<SearchRange, SegmentName> chosen = [];
-        if (ranges.Length == 0)
-        {
-            return chosen;
-        }
-
-        SegmentName[] existing = await reader.ListAsync(QueueFolder.Messages, cancellationToken);
         List<(SearchRange Range, SegmentName[] Segments)> open = [];
         foreach (SearchRange range in ranges)
         {
@@ -107,11 +132,13 @@ internal sealed class ReadySearch(QueueReader reader)
         while (open.Count > 0)
         {
             int each = SizesAtOnce / open.Count;
-            SegmentSizes sizes = await reader.ReadSizesAsync(
-                [.. open.SelectMany(candidates => candidates.Segments.Skip(skipped).Take(each))],
-                cancellationToken,
-                QueueReader.FoldersOfFirstDeliveries
-            );
+            SegmentName[] wanted = [.. open.SelectMany(candidates => candidates.Segments.Skip(skipped).Take(each))];
+            SegmentSizes sizes = counted.Sizes;
+            if (wanted.Except(counted.Segments).Any())
+            {
+                sizes = await reader.ReadSizesAsync(wanted, cancellationToken, QueueReader.FoldersOfFirstDeliveries);
+            }
+
             foreach ((SearchRange range, SegmentName[] segments) in open)
             {
                 IEnumerable<SegmentName> filled = segments
@@ -145,6 +172,16 @@ internal readonly record struct SearchRange(int Priority, long Bound, long Next)
 
     /// <summary>Whether the range spans more than two segments, so that counting their messages is faster than listing each.</summary>
     internal bool IsLong => Next > First.End + SegmentName.Size;
+
+    /// <summary>The last two segments, or the only one.</summary>
+    internal SegmentName[] LastSegments
+    {
+        get
+        {
+            var last = new SegmentName(Priority, (Next - 1) / SegmentName.Size);
+            return last == First ? [last] : [last with { Index = last.Index - 1 }, last];
+        }
+    }
 }
 
 /// <summary>What a <see cref="ReadySearch"/> has found in one range.</summary>

@@ -47,9 +47,6 @@ internal sealed class ReadyWindow(
     /// </summary>
     private const int MaxReady = 4_096;
 
-    /// <summary>The number of messages from which a priority counts as having a backlog (<see cref="_backlogPriority"/>).</summary>
-    private const int MinBacklog = 100;
-
     private readonly WindowRetries _retries = new(ttls);
     private readonly SortedDictionary<long, ReadyMessage>[] _ready =
     [
@@ -80,10 +77,13 @@ internal sealed class ReadyWindow(
     private bool _hasSeenGroups;
 
     /// <summary>
-    /// The highest priority that had a backlog when messages were last found, or else 0. Dequeues will not get past it soon, so loads leave
-    /// out the lower priorities, whose listings may be large. It outlasts resets.
+    /// The highest priority that had a backlog when first deliveries were last found, or else 0. Loads leave out the lower priorities,
+    /// whose listings may be large. It outlasts resets, so that a <see cref="ReadySearch"/> need not count the backlog again.
     /// </summary>
     private int _backlogPriority;
+
+    /// <summary>The number of messages that the queue had received when <see cref="_backlogPriority"/> was set.</summary>
+    private long _enqueuedAtBacklog;
 
     /// <summary>The tail that the window describes; null if the queue does not exist or the window was reset.</summary>
     internal VersionedTail? Tail { get; private set; }
@@ -147,9 +147,10 @@ internal sealed class ReadyWindow(
             toLoad = PeekAtPriority(priority, max, retriesFirst, found);
         }
 
-        if (toLoad is null)
+        if (toLoad is null && Array.Exists(_bound, bound => bound > 0))
         {
             _backlogPriority = Enumerable.Range(0, MessageName.Priorities).LastOrDefault(HasBacklog);
+            _enqueuedAtBacklog = _next.Sum();
         }
 
         return found;
@@ -340,19 +341,22 @@ internal sealed class ReadyWindow(
         ];
         if (ranges.Length > 0)
         {
-            await AddAsync(reader, Tail!.Tree, await new ReadySearch(reader).FindNextAsync(ranges, cancellationToken), cancellationToken);
+            bool mayMeetBacklog = gap.Priority < _backlogPriority || _next.Sum() - _enqueuedAtBacklog > SegmentName.Size;
+            SearchResult[] results = await new ReadySearch(reader).FindNextAsync(ranges, mayMeetBacklog, cancellationToken);
+            await AddAsync(reader, Tail!.Tree, results, cancellationToken);
         }
     }
 
     /// <summary>A priority and those below it, highest first, as far as the dequeues may get.</summary>
     private IEnumerable<int> PrioritiesToLoad(int highest)
     {
-        int lowest = highest >= _backlogPriority ? _backlogPriority : 0;
+        int[] backlogs = [0, _backlogPriority, _retries.BacklogPriority];
+        int lowest = backlogs.Where(priority => priority <= highest).Max();
         return Enumerable.Range(lowest, highest - lowest + 1).Reverse();
     }
 
     private bool HasBacklog(int priority) =>
-        _ready[priority].Count > 0 && _ready[priority].Count + _next[priority] - _bound[priority] >= MinBacklog;
+        _ready[priority].Count > 0 && _ready[priority].Count + _next[priority] - _bound[priority] >= ReadySearch.MinBacklog;
 
     private SearchRange RangeOf(int priority) => new(priority, _bound[priority], _next[priority]);
 

@@ -21,6 +21,9 @@ internal sealed class WindowRetries(TtlTimers ttls)
     /// </summary>
     private SegmentName[] _knownSegments = [];
 
+    /// <summary>The highest priority that had a backlog of retries at the last reset, or else 0.</summary>
+    internal int BacklogPriority { get; private set; }
+
     internal bool IsEmpty => Array.TrueForAll(_priorities, retries => retries.IsEmpty);
 
     /// <inheritdoc cref="ReadyRetries.HasPosition"/>
@@ -59,6 +62,8 @@ internal sealed class WindowRetries(TtlTimers ttls)
         }
 
         _knownSegments = segments.Length <= MaxKnownSegments ? segments : [];
+        ILookup<int, int> counts = segments.ToLookup(segment => segment.Priority, segment => sizes.Of(QueueFolder.Retryable, segment));
+        BacklogPriority = Enumerable.Range(0, MessageName.Priorities).LastOrDefault(priority => counts[priority].Sum() >= ReadySearch.MinBacklog);
         return [.. segments.Where(segment => sizes.Of(QueueFolder.Retryable, segment) > 0)];
     }
 
