@@ -8,7 +8,7 @@ namespace LockService.Store;
 /// <summary>How recipes read, list, watch and write znodes. <c>Recipes/BannedSymbols.txt</c> bans the classes behind it. Thread-safe.</summary>
 /// <remarks>
 /// <list type="bullet">
-/// <item>For one read of one or more znodes, call <c>GetDataAsync</c> or <c>ListAsync</c>. These are batched, and fair between clients.</item>
+/// <item>For one read of one or more znodes, call <c>GetDataAsync</c>, <c>ListAsync</c> or <c>ExistsAsync</c>, which are fair to clients.</item>
 /// <item>For several reads in order, and for watches, call <c>InSessionAsync</c>, and await each read before the next.</item>
 /// <item>To change a document, use its repository or a transaction. For any other write, call <c>CommitAsync</c>.</item>
 /// </list>
@@ -54,6 +54,10 @@ internal sealed class ZnodeStore(StoreClient client, BatchedReads reads, CommitP
         Deadline deadline,
         CancellationToken cancellationToken = default
     ) => InSessionAsync((session, token) => session.GetDataAsync(paths, freshness, token), deadline, cancellationToken);
+
+    /// <inheritdoc cref="StoreSession.ExistsAsync"/>
+    internal Task<Stat?> ExistsAsync(string path, Freshness freshness) =>
+        InSessionAsync((session, token) => session.ExistsAsync(path, freshness, token));
 
     /// <inheritdoc cref="StoreSession.ListAsync(string, Freshness, CancellationToken)"/>
     internal Task<DirectoryListing?> ListAsync(string path, Freshness freshness, Deadline deadline) =>
@@ -126,6 +130,10 @@ internal readonly record struct StoreSession(ZooKeeperClient Client, BatchedRead
         CancellationToken cancellationToken,
         int bytesEach = 0
     ) => Reads.GetDataAsync(Client, paths, freshness, cancellationToken, bytesEach);
+
+    /// <summary>Reads a znode's stat without its data; null if it does not exist.</summary>
+    internal Task<Stat?> ExistsAsync(string path, Freshness freshness, CancellationToken cancellationToken) =>
+        Reads.ExistsAsync(Client, path, freshness, cancellationToken);
 
     /// <summary>Lists a directory; null if it does not exist.</summary>
     internal Task<DirectoryListing?> ListAsync(string path, Freshness freshness, CancellationToken cancellationToken) =>

@@ -167,7 +167,7 @@ internal sealed class AssignmentTransaction(
     {
         if (candidate is not null)
         {
-            Stat? latest = await session.Direct.ExistsAsync(group.Path, Freshness.Latest, cancellationToken);
+            Stat? latest = await session.ExistsAsync(group.Path, Freshness.Latest, cancellationToken);
             if (latest is { } stat && (stat.ModifiedZxid, stat.ChildrenZxid) == (candidate.Stat.ModifiedZxid, candidate.Stat.ChildrenZxid))
             {
                 return candidate;

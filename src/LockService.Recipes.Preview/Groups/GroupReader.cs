@@ -96,7 +96,7 @@ internal sealed class GroupReader(LeaseReader leaseReader, LeaseExpiryTable expi
         string path = new LeaseResource(options.Root, LeaseKind.Group, grant.Name).Path;
         try
         {
-            Stat? stat = await store.InSessionAsync((session, token) => session.Direct.ExistsAsync(path, Freshness.Latest, token));
+            Stat? stat = await store.ExistsAsync(path, Freshness.Latest);
             return stat is { } current
                 ? GroupListing.GenerationOf(current)
                 : GroupListing.GenerationOf(grant.FencingToken, hasMembers: true);

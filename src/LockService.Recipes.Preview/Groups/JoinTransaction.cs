@@ -190,7 +190,7 @@ internal sealed class JoinTransaction(
         // Otherwise the member left between the two reads, and another join may since have re-created the member znode with the same
         // version (the ABA problem). An update would then pass its version check and leave two live leases for one name. So this join
         // creates the znode instead, which conflicts if the znode exists.
-        Stat? current = await session.Direct.ExistsAsync(_memberPath, Freshness.Session, cancellationToken);
+        Stat? current = await session.ExistsAsync(_memberPath, Freshness.Session, cancellationToken);
         return new JoinSnapshot(directory, current?.ModifiedZxid == member.Stat.ModifiedZxid ? member.Stat.Version : null);
     }
 

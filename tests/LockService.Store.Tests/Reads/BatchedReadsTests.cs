@@ -52,6 +52,24 @@ public sealed class BatchedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixtur
     }
 
     [Fact]
+    public async Task Stats_that_find_no_idle_queue_share_a_sync_and_ask_once_for_each_znode()
+    {
+        _proxy.Stall(ProxyDirections.ToClient);
+        Task first = OccupyQueuesAsync();
+        Task<Stat?>[] stats =
+        [
+            .. Enumerable.Range(0, 50).Select(i => _reads.ExistsAsync(_client, i % 2 == 0 ? "/a" : "/none", Freshness.Leader, default)),
+        ];
+        _proxy.Resume();
+
+        await first;
+        Assert.Equal(Enumerable.Range(0, 50).Select(i => i % 2 == 0 ? 1 : (int?)null), (await Task.WhenAll(stats)).Select(stat => stat?.ChildCount));
+        Assert.Equal(BatchRouter.Batchers, _proxy.Requests.Count(request => request.Kind == RequestKind.MultiRead));
+        Assert.Equal(2, _proxy.Requests.Count(request => request.Kind == RequestKind.Exists));
+        Assert.Equal(1, _proxy.Requests.Count(request => request.Kind == RequestKind.Sync));
+    }
+
+    [Fact]
     public async Task Reads_beyond_the_batch_size_are_split_into_further_requests()
     {
         _proxy.Stall(ProxyDirections.ToClient);

@@ -150,10 +150,7 @@ internal sealed class ConfigParticipant(
         NodeData? binding = null;
         if (_before?.Newest.BoundTo is { } holder)
         {
-            binding = await store.InSessionAsync(
-                (session, token) => session.Direct.GetDataAsync(BindingOf(holder), Freshness.Session, token),
-                deadline
-            );
+            binding = (await store.GetDataAsync([BindingOf(holder)], Freshness.Session, deadline))[0];
         }
 
         _isBound = binding is not null;

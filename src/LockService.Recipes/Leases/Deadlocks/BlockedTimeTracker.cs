@@ -59,10 +59,7 @@ internal sealed class BlockedTimeTracker(
     /// <summary>Reads the holders that have kept clients out and still have their leases, the longest first.</summary>
     internal async Task<IReadOnlyList<BlockingHolder>> ReadAsync(CancellationToken cancellationToken)
     {
-        NodeData? stored = await store.InSessionAsync(
-            (session, token) => session.Direct.GetDataAsync(_path, Freshness.Session, token),
-            cancellationToken
-        );
+        NodeData? stored = (await store.GetDataAsync([_path], Freshness.Session, cancellationToken))[0];
         Finding[] found = await MergeAsync(Parse(stored), cancellationToken);
         return [.. found.Select(Describe).OrderByDescending(holder => holder.Blocking)];
     }
@@ -97,10 +94,7 @@ internal sealed class BlockedTimeTracker(
 
     private async Task<Finding[]> SaveAsync(IEnumerable<BlockedPeriod> noted, CancellationToken cancellationToken)
     {
-        NodeData? stored = await store.InSessionAsync(
-            (session, token) => session.Direct.GetDataAsync(_path, Freshness.Session, token),
-            cancellationToken
-        );
+        NodeData? stored = (await store.GetDataAsync([_path], Freshness.Session, cancellationToken))[0];
         BlockedPeriod[] before = Parse(stored);
         Finding[] found = await MergeAsync([.. before, .. noted], cancellationToken);
         BlockedPeriod[] after = [.. found.Select(finding => finding.Period)];

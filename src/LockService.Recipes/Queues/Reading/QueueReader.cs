@@ -256,7 +256,7 @@ internal sealed class QueueReader(StoreSession session, QueueTree tree, Unreadab
             return false;
         }
 
-        if (await session.Direct.ExistsAsync(tree.Message(name), Freshness.Session, cancellationToken) is null)
+        if (await session.ExistsAsync(tree.Message(name), Freshness.Session, cancellationToken) is null)
         {
             return false;
         }
