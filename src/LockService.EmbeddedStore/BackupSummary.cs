@@ -2,7 +2,6 @@ namespace LockService.EmbeddedStore;
 
 /// <summary>Describes the data that was backed up or restored.</summary>
 /// <param name="Path">The file or directory that was written.</param>
-/// <param name="Nodes">The number of znodes.</param>
 /// <param name="Bytes">
 /// The approximate memory that an embedded store needs for them. See <see cref="EmbeddedStoreOptions.MaxBytes"/>.
 /// </param>

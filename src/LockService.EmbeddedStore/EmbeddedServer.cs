@@ -26,7 +26,6 @@ public sealed partial class EmbeddedServer : IDisposable
     private readonly ManualResetEventSlim _disposing = new();
 
     /// <summary>Loads and verifies the data directory, and starts serving.</summary>
-    /// <param name="options">The settings.</param>
     /// <param name="clock">The clock for session timeouts and znode timestamps.</param>
     /// <param name="logger">Receives disk failures and warnings about the directory.</param>
     /// <exception cref="ArgumentOutOfRangeException">A setting is out of range.</exception>

@@ -22,7 +22,6 @@ internal static class RecipeRegistration
     /// <summary>
     /// Lets a host inject a <see cref="CoordinationInstance"/> and each of its recipes, such as <see cref="LockRecipe"/>.
     /// </summary>
-    /// <param name="host">The host's services.</param>
     /// <param name="getInstance">Creates or returns the instance. Called once.</param>
     /// <param name="addServices">The instance's <see cref="CoordinationOptions.AddServices"/>.</param>
     internal static void AddRecipes(

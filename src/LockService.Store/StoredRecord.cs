@@ -19,7 +19,6 @@ public abstract record StoredRecord
     public IDictionary<string, JsonElement>? UnknownFields { get; set; }
 
     /// <summary>Ignores <see cref="UnknownFields"/>. Comparing them by reference would make two reads of one znode differ.</summary>
-    /// <param name="other">The record to compare with.</param>
     /// <returns>Whether both records have the same type. A derived record also compares its own fields.</returns>
     public virtual bool Equals(StoredRecord? other) => other is not null && EqualityContract == other.EqualityContract;
 

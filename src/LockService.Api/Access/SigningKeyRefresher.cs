@@ -11,8 +11,6 @@ namespace LockService.Api.Access;
 /// request, so an idle instance would accept a withdrawn key. It also cannot tell a request whether a refresh succeeded.
 /// </remarks>
 /// <param name="provider">The provider, or null if none is configured. It is disposed of with this object.</param>
-/// <param name="clock">The clock.</param>
-/// <param name="log">The logger.</param>
 internal sealed partial class SigningKeyRefresher(IdentityProvider? provider, TimeProvider clock, ILogger<SigningKeyRefresher> log)
     : BackgroundService
 {

@@ -32,7 +32,6 @@ internal static class AuditEntryBuilder
     }
 
     /// <summary>A successful acquire or campaign.</summary>
-    /// <param name="context">The request.</param>
     /// <param name="names">The resource.</param>
     /// <param name="lease">The lease in the response.</param>
     /// <param name="isReplay">Whether the response repeats that of an earlier attempt, so that no second lease was granted.</param>
@@ -51,7 +50,6 @@ internal static class AuditEntryBuilder
     }
 
     /// <summary>A holder's request for a lease that had already ended.</summary>
-    /// <param name="context">The request.</param>
     /// <param name="problem">The error; null for a batch, which succeeds even if some of its leases are lost.</param>
     /// <param name="names">The resources of the lost leases.</param>
     /// <param name="action">What the holder asked for, such as <c>renewal</c>.</param>

@@ -10,7 +10,6 @@ namespace LockService.Api.Audit;
 /// </summary>
 /// <param name="write">Writes to the console or the audit file. Throws if it fails.</param>
 /// <param name="gate">The lock that all writers of that output hold, so that lines do not interleave.</param>
-/// <param name="clock">The clock.</param>
 /// <param name="log">Receives an error when the output begins to fail.</param>
 /// <param name="isText">
 /// Whether the audit log is text. Warnings about dropped entries then go to <paramref name="log"/> instead of JSON lines.

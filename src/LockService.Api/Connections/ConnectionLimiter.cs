@@ -24,7 +24,6 @@ namespace LockService.Api.Connections;
 /// </list>
 /// </summary>
 /// <param name="limits">The capacities for connections in use and for pending connections.</param>
-/// <param name="clock">The clock.</param>
 /// <param name="log">Receives a warning, at most once a minute, when pending connections are evicted.</param>
 internal sealed partial class ConnectionLimiter(ConnectionLimits limits, TimeProvider clock, ILogger<ConnectionLimiter> log) : IDisposable
 {

@@ -44,7 +44,6 @@ internal sealed class HandshakeQueue(int slots)
     /// <summary>Waits for a slot, which the caller must return with <see cref="Release"/>.</summary>
     /// <param name="source">The client's address.</param>
     /// <param name="hasBegun">Whether the handshake has had a slot before.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>False if the wait was cancelled.</returns>
     internal async Task<bool> WaitAsync(IPAddress source, bool hasBegun, CancellationToken cancellationToken)
     {

@@ -6,7 +6,6 @@ namespace LockService.Api.Http;
 /// </summary>
 /// <param name="maxBytes">The size of each of the two budgets.</param>
 /// <param name="callerOf">Returns the principal or address of a request's client.</param>
-/// <param name="clock">The clock.</param>
 /// <param name="log">Receives a line for each aborted response.</param>
 internal sealed partial class ResponseWriter(
     long maxBytes,
@@ -34,7 +33,6 @@ internal sealed partial class ResponseWriter(
     internal UnreadBudget Watchers { get; } = new(maxBytes);
 
     /// <summary>Writes a body as fast as the client reads it, and aborts the connection if the client is too slow.</summary>
-    /// <param name="context">The request.</param>
     /// <param name="body">The whole body, or the next events of a stream.</param>
     /// <param name="isWatcher">
     /// Selects the budget <see cref="Watchers"/>, and applies <see cref="ReadingTime"/> to each part. All watchers get a change at the same

@@ -30,7 +30,6 @@ internal sealed class UnreadBudget(long maxBytes)
     }
 
     /// <summary>Counts a body until the result is disposed.</summary>
-    /// <param name="body">The body.</param>
     /// <param name="caller">The client's principal or address.</param>
     /// <param name="abort">Is cancelled if the response must be aborted to free memory.</param>
     internal Reader Add(ReadOnlyMemory<byte> body, string caller, CancellationTokenSource abort)

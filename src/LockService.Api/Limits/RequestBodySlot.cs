@@ -16,7 +16,6 @@ internal sealed class RequestBodySlot : IDisposable
     /// <param name="body">The body, whose pending read returns at the deadline.</param>
     /// <param name="timeout">The time until the deadline.</param>
     /// <param name="rejection">The response to a body that misses the deadline.</param>
-    /// <param name="clock">The clock.</param>
     internal RequestBodySlot(LimiterSlot? slot, PipeReader body, TimeSpan timeout, ProblemResult rejection, TimeProvider clock)
     {
         _slot = slot;

@@ -6,7 +6,6 @@ namespace LockService.Api.Principals;
 internal sealed class CallerIdentity : ClaimsIdentity
 {
     /// <param name="name">The principal's name.</param>
-    /// <param name="scheme">The authentication scheme.</param>
     /// <param name="keyId">Identifies which of the principal's credentials was used. It is not secret.</param>
     /// <param name="permissions">The principal's permissions.</param>
     /// <param name="current">The value of <see cref="CurrentPermissions"/>.</param>

@@ -19,7 +19,6 @@ internal static class Rejection
     internal static string LabelOf(AdmissionLimit limit) => JsonNamingPolicy.SnakeCaseLower.ConvertName(limit.ToString());
 
     /// <summary>429 <c>quota-exceeded</c>.</summary>
-    /// <param name="limit">The limit.</param>
     /// <param name="max">Its value.</param>
     /// <param name="used">The current usage, if it can differ from <paramref name="max"/>.</param>
     /// <param name="advice">A sentence that says how the limit can be avoided, or null.</param>

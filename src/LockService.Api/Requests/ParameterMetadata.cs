@@ -7,10 +7,7 @@ namespace LockService.Api.Requests;
 /// Declares a path, query or header parameter for the OpenAPI document. The type that binds the parameter adds this metadata. Requests with
 /// undeclared query parameters are rejected.
 /// </summary>
-/// <param name="Location">The parameter's location.</param>
-/// <param name="Name">The parameter's name.</param>
 /// <param name="Description">The description in the OpenAPI document.</param>
-/// <param name="Schema">The parameter's schema.</param>
 internal sealed record ParameterMetadata(ParameterLocation Location, string Name, string Description, OpenApiSchema Schema)
 {
     /// <summary>An example value, or null.</summary>

@@ -5,7 +5,6 @@ using Microsoft.AspNetCore.Http.Metadata;
 namespace LockService.Api.Responses;
 
 /// <summary>304: the client already has the current version.</summary>
-/// <param name="tag">The current entity tag.</param>
 internal sealed class NotModified(string tag) : IResult, IEndpointMetadataProvider
 {
     /// <summary>Returns a 304 result if If-None-Match matches this version, and otherwise null.</summary>

@@ -27,7 +27,6 @@ internal sealed class ConnectionLimits
     /// <summary>The sockets that clients get even if the limit on open files is below the reserve.</summary>
     private const int MinSockets = 64;
 
-    /// <param name="options">The settings.</param>
     /// <param name="openFiles">The number of files that the process may open.</param>
     /// <param name="isNative">Whether the process is a native executable.</param>
     internal ConnectionLimits(ServerOptions options, int openFiles, bool isNative)

@@ -24,7 +24,6 @@ internal static class SettingsSetup
         .. typeof(ServerOptions).GetProperties(),
     ];
 
-    /// <param name="services">The host's services.</param>
     /// <param name="args">The command line, which is checked for arguments that the framework would ignore.</param>
     internal static IServiceCollection AddSettings(this IServiceCollection services, string[] args)
     {

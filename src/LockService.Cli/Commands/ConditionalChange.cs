@@ -8,7 +8,6 @@ namespace LockService.Cli.Commands;
 internal static class ConditionalChange
 {
     /// <summary>Reads the resource, and sends a request that is conditional on the state that was read.</summary>
-    /// <param name="context">The invocation.</param>
     /// <param name="readAsync">Reads the resource, or throws if it does not exist.</param>
     /// <param name="createCall">Creates the request, or returns null if the state is not the one that the operator expects.</param>
     /// <param name="describe">Describes a state in one sentence.</param>

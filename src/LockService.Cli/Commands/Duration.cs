@@ -31,7 +31,6 @@ internal readonly record struct Duration(TimeSpan Time, string? Text)
 
     /// <summary>Creates an option that takes a duration.</summary>
     /// <param name="name">The option's name.</param>
-    /// <param name="description">The help text.</param>
     /// <param name="fallback">The default value, if there is one.</param>
     /// <param name="isTtl">Whether the value must be a valid lease TTL.</param>
     internal static Option<Duration> CreateOption(string name, string description, string? fallback = null, bool isTtl = false) =>

@@ -17,8 +17,6 @@ internal static class LeasedJob
     /// <summary>The holder that was found may be this process, with its grant still in flight. This is how long the grant gets to arrive.</summary>
     private static readonly TimeSpan s_grantLatency = TimeSpan.FromMilliseconds(300);
 
-    /// <param name="context">The invocation.</param>
-    /// <param name="name">The resource's name.</param>
     /// <param name="acquire">Acquires the resource, or returns null if the wait ends first.</param>
     /// <param name="holders">Reads the names of the current holders.</param>
     internal static Task<int> RunAsync<THandle>(

@@ -10,8 +10,6 @@ namespace LockService.Cli.Commands;
 /// Runs a command once per period, however many machines try, by the recipe in docs/tutorials/cron-job.md. A lock keeps runs from
 /// overlapping, and a counter that is named after the period records a success. Any other ending leaves the job to the next machine.
 /// </summary>
-/// <param name="context">The invocation.</param>
-/// <param name="name">The lock's name.</param>
 /// <param name="period">How often the command runs.</param>
 internal sealed class OncePerPeriod(CommandContext context, string name, Period period)
 {

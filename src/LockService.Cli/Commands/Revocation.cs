@@ -12,8 +12,6 @@ namespace LockService.Cli.Commands;
 /// </summary>
 /// <typeparam name="TState">The resource's state.</typeparam>
 /// <param name="Name">The resource's name, for messages.</param>
-/// <param name="Method">The revocation's HTTP method.</param>
-/// <param name="Path">The revocation's path.</param>
 /// <param name="ReadAsync">Reads the resource.</param>
 /// <param name="HoldersOf">Lists the leases and delays that the command may end.</param>
 internal sealed record Revocation<TState>(

@@ -7,8 +7,6 @@ namespace LockService.Cli.Jobs;
 
 /// <summary>The user's command, which may run only while a lease is held.</summary>
 /// <param name="command">The program and its arguments, which are the last words of this process's command line.</param>
-/// <param name="lease">The lease.</param>
-/// <param name="ttl">The lease's TTL.</param>
 internal sealed class Job(IReadOnlyList<string> command, Lease lease, TimeSpan ttl)
 {
     private static readonly TimeSpan s_maxUpdateInterval = TimeSpan.FromMilliseconds(250);

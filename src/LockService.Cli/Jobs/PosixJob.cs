@@ -18,7 +18,6 @@ namespace LockService.Cli.Jobs;
 /// In two cases the guardian leads a new process group, which contains the job. A consumer's jobs must not get the Ctrl-C that asks the
 /// consumer to finish them. And on macOS the group is the only way to find the job's processes, so the terminal is handed over to it.
 /// </remarks>
-/// <param name="job">The job.</param>
 /// <param name="signals">The signals to forward; null for a consumer's job, of which several run at once.</param>
 internal sealed class PosixJob(Job job, SignalDispatcher? signals)
 {

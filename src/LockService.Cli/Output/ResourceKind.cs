@@ -14,7 +14,6 @@ namespace LockService.Cli.Output;
 
 /// <summary>How <c>get</c>, <c>list</c> and <c>watch</c> read and display one kind of resource.</summary>
 /// <param name="Noun">The noun on the command line.</param>
-/// <param name="Columns">The table's column headings.</param>
 /// <param name="List">Lists the resources with a name prefix, optionally only one level.</param>
 /// <param name="Get">Reads one resource, or returns null if it does not exist.</param>
 /// <param name="Watch">Streams the events of one resource; null if the kind has no <c>watch</c> command.</param>

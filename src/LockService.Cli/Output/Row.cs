@@ -5,7 +5,6 @@ namespace LockService.Cli.Output;
 
 /// <summary>One item of output, in both formats.</summary>
 /// <param name="Json">The complete item, for <c>--json</c>.</param>
-/// <param name="Cells">The table cells.</param>
 internal sealed record Row(string Json, string[] Cells)
 {
     internal static string[] MetadataColumns => ["holder", "metadata", "value"];

@@ -10,7 +10,6 @@ namespace LockService.EmbeddedStore.Backup;
 /// ZooKeeper appends a tree digest since 3.6 and the last zxid since 3.9. Both are optional and are omitted here. ZooKeeper then takes the
 /// zxid from the file name.
 /// </remarks>
-/// <param name="output">The stream to write to.</param>
 /// <param name="sessionMask">A value that is XORed into every session id, to give the sessions new ids. 0 keeps the ids.</param>
 internal sealed class SnapshotWriter(Stream output, long sessionMask) : IDisposable
 {

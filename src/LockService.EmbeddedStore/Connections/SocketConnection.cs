@@ -35,7 +35,6 @@ internal sealed class SocketConnection : ClientConnection
     private int _closed;
 
     /// <summary>Creates a connection. Call <see cref="Start"/> next.</summary>
-    /// <param name="socket">The accepted socket.</param>
     /// <param name="outbox">Sends this connection's output after each commit.</param>
     /// <param name="inbox">Receives this connection's requests.</param>
     /// <param name="command">Returns the response to a four-letter command such as <c>ruok</c>, or null for other input.</param>

@@ -5,7 +5,6 @@ namespace LockService.EmbeddedStore.Requests;
 
 /// <summary>A parsed write request, or one operation of a multi request. It has not been validated yet.</summary>
 /// <param name="Op">An operation for which <see cref="IsAllowedInMulti"/> is true, or <see cref="OpCode.SetAcl"/>.</param>
-/// <param name="Path">The path of the znode.</param>
 /// <param name="Data">The data, for create and setData.</param>
 /// <param name="Acl">The ACL, for create and setACL.</param>
 /// <param name="Flags">The <see cref="CreateMode"/>, for create.</param>

@@ -1,9 +1,7 @@
 namespace LockService.EmbeddedStore.Tree;
 
 /// <summary>One change to the tree, with the previous values needed to undo it.</summary>
-/// <param name="Kind">The kind of change.</param>
 /// <param name="Node">The znode that was created, deleted or updated.</param>
-/// <param name="Path">The znode's path.</param>
 /// <param name="Zxid">For an update, the znode's previous mzxid. Otherwise the parent's previous pzxid.</param>
 /// <param name="Time">For an update, the previous mtime.</param>
 /// <param name="Version">For an update, the previous version.</param>

@@ -10,7 +10,6 @@ namespace LockService.Recipes.Preview.Bridges;
 /// sequence number holds the lock, and readers wait only for writers. Each library recognizes contenders by the text before the number, so
 /// the service names its own contenders in the same way.
 /// </summary>
-/// <param name="Name">The znode's name.</param>
 /// <param name="Mode">Shared for <c>__READ__</c> and kazoo's <c>__rlock__</c>; exclusive for all others.</param>
 /// <param name="Sequence">The sequence number, which orders the queue.</param>
 internal sealed record Contender(string Name, LockMode Mode, int Sequence)

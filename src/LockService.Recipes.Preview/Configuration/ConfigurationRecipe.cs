@@ -50,10 +50,8 @@ internal sealed class ConfigurationRecipe(
     /// Sets a key if a condition holds. The write is applied at most once. After <see cref="OutcomeUnknownException"/> or a
     /// cancellation the outcome is unknown; after any other exception it was not applied.
     /// </summary>
-    /// <param name="key">The key; see <see cref="ResourceName"/>.</param>
     /// <param name="value">The new body and its metadata.</param>
     /// <param name="condition">The precondition. Its versions are entity tags.</param>
-    /// <param name="request">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Stops waiting for the result, and withdraws a write that has not been sent.</param>
     /// <returns>The new state of the key; null if the condition did not hold and nothing was changed.</returns>
     /// <exception cref="LeaseEndedException">The lease to which the key was to be bound has ended. Nothing was changed.</exception>
@@ -88,11 +86,9 @@ internal sealed class ConfigurationRecipe(
     }
 
     /// <summary>Restores an earlier version as the newest version if a condition holds.</summary>
-    /// <param name="key">The key.</param>
     /// <param name="version">The version to restore; <see cref="ListVersionsAsync"/> lists the available ones.</param>
     /// <param name="by">The author to record.</param>
     /// <param name="condition">The precondition. Its versions are entity tags.</param>
-    /// <param name="request">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Stops waiting for the result, and withdraws a write that has not been sent.</param>
     /// <inheritdoc cref="CounterRecipe.IncrementAsync" path="/exception"/>
     public Task<RollBackResult> RollBackAsync(
@@ -179,16 +175,11 @@ internal sealed class ConfigurationRecipe(
     /// Reads a key, optionally as a long poll. With <paramref name="known"/> tags, the call waits until the key has a different tag or does
     /// not exist. Without them, it waits only if the key does not exist, until the key is created.
     /// </summary>
-    /// <param name="key">The key.</param>
     /// <param name="version">A specific version to read without waiting; null for the newest.</param>
     /// <param name="known">The entity tags that the caller already has; null for none.</param>
     /// <param name="wait">How long to wait for a change.</param>
-    /// <param name="cancellationToken">Cancels the operation.</param>
     /// <returns>The key, without its body if the caller knows its tag; null if the key or version does not exist.</returns>
-    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     /// <exception cref="UnreadableDataException">The znode contains data that this version cannot read.</exception>
-    /// <exception cref="TooManyWaitersException">This instance has reached its limit of watchers.</exception>
-    /// <exception cref="DrainingException">This instance is shutting down, or has been unready for 5 s.</exception>
     public async Task<ConfigValue?> GetAsync(
         string key,
         long? version,
@@ -226,7 +217,6 @@ internal sealed class ConfigurationRecipe(
     }
 
     /// <summary>Lists the retained versions of a key, newest first; null if the key does not exist.</summary>
-    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     /// <exception cref="UnreadableDataException">The znode contains data that this version cannot read.</exception>
     public async Task<IReadOnlyList<ConfigState>?> ListVersionsAsync(string key, CancellationToken cancellationToken)
     {

@@ -21,7 +21,6 @@ namespace LockService.Recipes.Preview.Groups;
 /// </remarks>
 /// <param name="store">Reads the group.</param>
 /// <param name="znodes">Tracks the expiry of the group's delays.</param>
-/// <param name="group">The group.</param>
 /// <param name="requests">The batch. Rejected requests are completed and removed; the writer completes the others.</param>
 /// <param name="cached">The snapshot after the previous batch; null if there is none.</param>
 internal sealed class AssignmentTransaction(
@@ -187,7 +186,6 @@ internal sealed class AssignmentTransaction(
 /// <summary>A group's members and assignment as of one read or write. Immutable.</summary>
 /// <param name="Stat">The stat of the group's znode.</param>
 /// <param name="Children">The names of the member znodes, the lease znodes and the delays.</param>
-/// <param name="Assignment">The stored assignment.</param>
 internal sealed record AssignmentSnapshot(Stat Stat, IReadOnlySet<string> Children, PartitionAssignment Assignment)
 {
     /// <summary>A group that does not exist. It has no leases, so every request is rejected.</summary>

@@ -3,8 +3,6 @@ using LockService.Store.Feeds;
 namespace LockService.Recipes.Preview.Groups;
 
 /// <summary>A change in a group's membership.</summary>
-/// <param name="Type">The type of the change.</param>
-/// <param name="Name">The group.</param>
 public sealed record GroupEvent(GroupEventType Type, string Name) : CoordinationEvent
 {
     /// <inheritdoc/>

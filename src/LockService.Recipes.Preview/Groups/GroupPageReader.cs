@@ -27,8 +27,6 @@ internal sealed class GroupPageReader(
     /// <param name="prefix">The prefix that names must have; empty for all.</param>
     /// <param name="after">The name after which the page starts; empty for the first page.</param>
     /// <param name="limit">The page size, 1 to <see cref="PageRequest.MaxLimit"/>.</param>
-    /// <param name="cancellationToken">Stops waiting for the result.</param>
-    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     internal Task<Page<GroupState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
     {
         var page = new PageRequest(prefix, after, limit);

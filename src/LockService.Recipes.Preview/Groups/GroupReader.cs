@@ -18,10 +18,7 @@ internal sealed class GroupReader(LeaseReader leaseReader, LeaseExpiryTable expi
     private const int MembersPerRead = 200;
 
     /// <summary>Reads a group. The read is linearizable.</summary>
-    /// <param name="session">The ZooKeeper session.</param>
-    /// <param name="group">The group.</param>
     /// <param name="maxMembers">The maximum number of members to return, in name order.</param>
-    /// <param name="cancellationToken">Cancels the read.</param>
     internal async Task<GroupState> ReadAsync(
         StoreSession session,
         LeaseResource group,

@@ -69,13 +69,10 @@ internal sealed class GroupRecipe(
     /// Joins a group. If a member with this name exists, typically the same process before a restart, its lease is revoked and the caller
     /// takes over its partitions after one TTL of that lease.
     /// </summary>
-    /// <param name="name">The group; see <see cref="ResourceName"/>.</param>
-    /// <param name="options">The parameters of the request.</param>
     /// <param name="cancellationToken">Stops waiting for the result. The join may still be applied; its lease then expires.</param>
     /// <returns>The lease; null if an earlier request with the same idempotency key has joined and its lease has ended.</returns>
     /// <exception cref="GroupFullException">The group has <see cref="MaxMembers"/> members. Nothing was changed.</exception>
     /// <exception cref="NameTakenException">The name belongs to a member that the caller may not replace. Nothing was changed.</exception>
-    /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
     public async Task<MemberLease?> JoinAsync(string name, JoinOptions options, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -88,14 +85,12 @@ internal sealed class GroupRecipe(
     }
 
     /// <summary>Renews a member's lease for at least its TTL, counted from when this request was sent.</summary>
-    /// <param name="name">The group.</param>
     /// <param name="leaseId">The member's lease.</param>
     /// <param name="ttl">500 ms to 24 h. Null or a shorter time keeps the current TTL.</param>
     /// <param name="data">New JSON data for the member, at most <see cref="MaxDataBytes"/> bytes; null keeps the current data.</param>
     /// <param name="key">The idempotency key; null for none. Ignored without <paramref name="data"/>.</param>
     /// <param name="cancellationToken">Cancels the call, at the latest when its write has ended. The write may still be applied.</param>
     /// <returns>The lease; null if it has ended or never existed.</returns>
-    /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
     public async Task<MemberLease?> RenewAsync(
         string name,
         string leaseId,
@@ -137,15 +132,11 @@ internal sealed class GroupRecipe(
     }
 
     /// <summary>Leaves a group by releasing the member's lease. Cannot be cancelled.</summary>
-    /// <param name="name">The group.</param>
     /// <param name="leaseId">The member's lease.</param>
     /// <returns>False if the lease has already ended or never existed.</returns>
-    /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
     public Task<bool> LeaveAsync(string name, string leaseId) => leaseManager.ReleaseAsync(leaseManager.ParseId(name, leaseId));
 
     /// <summary>Removes a member by name, which revokes its lease.</summary>
-    /// <param name="name">The group.</param>
-    /// <param name="member">The member's name.</param>
     /// <param name="key">The idempotency key; null for none. A retry of a successful request also returns true.</param>
     /// <param name="fencingTokens">The member's lease must have one of these tokens; null for any lease. The token of the member's delay ends only that delay.</param>
     /// <param name="cancellationToken">Cancels the request until its first write.</param>
@@ -155,7 +146,6 @@ internal sealed class GroupRecipe(
     /// lookup and the revocation are not atomic. If the member rejoins with a new lease in between, the revocation finds nothing, and the
     /// removal starts again with the new lease.
     /// </remarks>
-    /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
     public async Task<bool> RemoveAsync(
         string name,
         string member,
@@ -198,24 +188,14 @@ internal sealed class GroupRecipe(
     }
 
     /// <summary>Reads a group's members, optionally waiting until a condition is met. The read is linearizable.</summary>
-    /// <param name="name">The group.</param>
     /// <param name="condition">The condition to wait for, and the timeout.</param>
-    /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <returns>The current state, even if the wait timed out before the condition was met.</returns>
-    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
-    /// <exception cref="TooManyWaitersException">This instance has reached its limit of long polls.</exception>
-    /// <exception cref="DrainingException">This instance is shutting down, or has been unready for 5 s.</exception>
     public Task<GroupState> GetAsync(string name, GroupCondition condition, CancellationToken cancellationToken) =>
         watches.GetAsync(leaseManager.ResourceNamed(name), condition, cancellationToken);
 
     /// <summary>Releases the given partitions, rebalances the member, and returns its partitions. Does not renew the lease.</summary>
-    /// <param name="name">The group.</param>
     /// <param name="leaseId">The member's lease.</param>
-    /// <param name="options">The parameters of the request.</param>
     /// <param name="cancellationToken">Stops waiting for the result. The request may still be applied.</param>
-    /// <exception cref="TooManyWaitersException">This instance has reached its limit of long polls.</exception>
-    /// <exception cref="DrainingException">This instance is shutting down, or has been unready for 5 s.</exception>
-    /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
     public async Task<AssignmentResult> AssignAsync(
         string name,
         string leaseId,
@@ -238,13 +218,9 @@ internal sealed class GroupRecipe(
         pages.ListAsync(prefix, after, limit, cancellationToken);
 
     /// <summary>Subscribes to the membership events of a group. Dispose the subscription to stop.</summary>
-    /// <param name="name">The group.</param>
     /// <param name="lastEventId">
     /// The id of the last event received, to resume after it if it is still buffered; null to start with the current state.
     /// </param>
-    /// <param name="cancellationToken">Cancels the operation.</param>
-    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
-    /// <exception cref="TooManyWaitersException">This instance has reached its limit of event streams.</exception>
     public async Task<Subscription<GroupEvent>> ListenAsync(string name, string? lastEventId, CancellationToken cancellationToken) =>
         await watches.ListenAsync(leaseManager.ResourceNamed(name), lastEventId, cancellationToken);
 }

@@ -3,7 +3,6 @@ using System.Text;
 namespace LockService.Recipes.Preview.Groups;
 
 /// <summary>A group and its members.</summary>
-/// <param name="Name">The group.</param>
 /// <param name="Generation">Increases with every join, data update and departure, even if the group is deleted and re-created.</param>
 /// <param name="Members">The members, sorted by name.</param>
 public sealed record GroupState(string Name, long Generation, IReadOnlyList<GroupMember> Members)
@@ -23,7 +22,6 @@ public sealed record GroupState(string Name, long Generation, IReadOnlyList<Grou
 }
 
 /// <summary>The public information about a member.</summary>
-/// <param name="Member">The member's name.</param>
 /// <param name="Data">The JSON data that the member has published.</param>
 /// <param name="Weight">The member's weight in the partition assignment.</param>
 /// <param name="JoinedAt">The wall clock time of the member's latest join. For display only.</param>

@@ -3,8 +3,6 @@ using LockService.Recipes.Leases;
 namespace LockService.Recipes.Preview.Groups;
 
 /// <summary>A member's lease.</summary>
-/// <param name="Name">The group.</param>
-/// <param name="Member">The member's name.</param>
 /// <param name="Generation">The group's membership generation; see <see cref="GroupState.Generation"/>.</param>
 /// <param name="LeaseId">The secret that renews and releases the lease.</param>
 /// <param name="FencingToken">Increases with every join of the group.</param>

@@ -83,10 +83,8 @@ internal sealed class OnceRecipe(
     /// <param name="leaseId">The loader's lease.</param>
     /// <param name="value">Any JSON of at most <see cref="MaxValueBytes"/> bytes.</param>
     /// <param name="ttl">How long the value stays fresh: 1 ms to <see cref="MaxTtl"/>.</param>
-    /// <param name="request">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Cancels the request before the transaction starts.</param>
     /// <returns>False if the lease has ended or never existed, in which case nothing was published.</returns>
-    /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
     public async Task<bool> PublishAsync(
         string key,
         string leaseId,
@@ -130,7 +128,6 @@ internal sealed class OnceRecipe(
     /// <param name="options">The actor and reason to log, the idempotency key, and the token that the loader must have, if any.</param>
     /// <param name="cancellationToken">Cancels the request until its first write.</param>
     /// <returns>False if the request names a lease that does not exist. Nothing was changed.</returns>
-    /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
     public Task<bool> RemoveAsync(string key, ForceReleaseOptions options, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(options);

@@ -2,7 +2,6 @@ namespace LockService.Recipes.Preview.RateLimits;
 
 /// <summary>The parameters of a rate limit, which every request supplies.</summary>
 /// <param name="Limit">The number of tokens per window.</param>
-/// <param name="WindowMs">The length of the window.</param>
 /// <param name="Burst">The capacity of a <see cref="TokenBucket"/>; null for a <see cref="SlidingWindow"/>.</param>
 internal readonly record struct RateLimitPolicy(long Limit, long WindowMs, long? Burst)
 {

@@ -54,9 +54,7 @@ internal sealed class RateLimitRecipe
     }
 
     /// <summary>Takes tokens from a limit, waiting up to <see cref="TakeOptions.Wait"/> for them.</summary>
-    /// <param name="name">The limit; see <see cref="ResourceName"/>.</param>
     /// <param name="options">The cost and the parameters of the limit.</param>
-    /// <param name="key">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Stops waiting. Without an idempotency key, the reservation is cancelled if possible.</param>
     /// <exception cref="TooManyWaitersException">This instance has reached its limit of waiters. Nothing was taken.</exception>
     /// <inheritdoc cref="CounterRecipe.IncrementAsync" path="/exception"/>
@@ -126,7 +124,6 @@ internal sealed class RateLimitRecipe
 
     /// <summary>Reads a limit under the parameters of the last successful take. The read is linearizable.</summary>
     /// <returns>Null if nothing was taken recently.</returns>
-    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     /// <exception cref="UnreadableDataException">The znode does not contain a rate limit.</exception>
     public async Task<RateLimitState?> GetAsync(string name, CancellationToken cancellationToken)
     {
@@ -139,8 +136,6 @@ internal sealed class RateLimitRecipe
     /// <param name="prefix">The prefix that names must have; empty for all.</param>
     /// <param name="after">The name after which the page starts; empty for the first page.</param>
     /// <param name="limit">The page size, 1 to <see cref="PageRequest.MaxLimit"/>.</param>
-    /// <param name="cancellationToken">Stops waiting for the result.</param>
-    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     public async Task<Page<RateLimitState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
     {
         await _sharedClock.EnsureSynchronizedAsync(cancellationToken);

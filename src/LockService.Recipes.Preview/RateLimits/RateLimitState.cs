@@ -3,7 +3,6 @@ namespace LockService.Recipes.Preview.RateLimits;
 /// <summary>The current state of a rate limit, under the parameters of the last successful take.</summary>
 /// <param name="Name">The name of the limit.</param>
 /// <param name="Limit">The tokens per window.</param>
-/// <param name="Window">The length of the window.</param>
 /// <param name="Burst">The most tokens that can be taken at once: the burst, or the limit if there is no burst.</param>
 /// <param name="Remaining">The tokens that can be taken without waiting.</param>
 /// <param name="Reset">The time until the whole limit is available again, if nothing more is taken.</param>

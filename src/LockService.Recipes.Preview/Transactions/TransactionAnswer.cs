@@ -10,7 +10,6 @@ public closed record TransactionAnswer
 
     /// <summary>One operation was rejected, so none was applied.</summary>
     /// <param name="Index">The index of the operation in its branch.</param>
-    /// <param name="Operation">The operation.</param>
     /// <param name="Result">The result that contains the reason.</param>
     public sealed record Rejected(int Index, TransactionOperation Operation, OperationResult Result) : TransactionAnswer;
 }

@@ -8,20 +8,16 @@ public closed record TransactionCondition
     public sealed record Lease(string LeaseId) : TransactionCondition;
 
     /// <summary>The counter exists, and has a value within a range.</summary>
-    /// <param name="Name">The counter.</param>
     /// <param name="AtLeast">The smallest value.</param>
     /// <param name="AtMost">The largest value.</param>
     public sealed record Counter(string Name, long AtLeast, long AtMost) : TransactionCondition;
 
     /// <summary>The configuration key has a given entity tag, or does not exist.</summary>
-    /// <param name="Key">The key.</param>
     /// <param name="Tag">Its entity tag; null if it must not exist.</param>
     public sealed record Config(string Key, long? Tag) : TransactionCondition;
 
     /// <summary>
     /// The election's current leader has the given term, which means that leadership has not changed since that term began.
     /// </summary>
-    /// <param name="Name">The election.</param>
-    /// <param name="Term">The term.</param>
     public sealed record Election(string Name, long Term) : TransactionCondition;
 }

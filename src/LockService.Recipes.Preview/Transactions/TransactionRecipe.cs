@@ -61,7 +61,6 @@ internal sealed class TransactionRecipe(
     /// <param name="conditions">The conditions that select the branch.</param>
     /// <param name="then">The operations to apply if all conditions hold.</param>
     /// <param name="otherwise">The operations to apply otherwise.</param>
-    /// <param name="key">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Cancels the request until its first write.</param>
     /// <exception cref="QueueFullException">A queue is full. Nothing was changed.</exception>
     /// <inheritdoc cref="CounterRecipe.IncrementAsync" path="/exception"/>

@@ -47,13 +47,7 @@ internal sealed class CounterRecipe
     /// Adds to a counter, creating it if it does not exist. The increment is applied at most once. After
     /// <see cref="OutcomeUnknownException"/> or a cancellation the outcome is unknown; after any other exception it was not applied.
     /// </summary>
-    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time. Nothing was changed.</exception>
-    /// <exception cref="OutcomeUnknownException">The write may or may not have been applied.</exception>
     /// <exception cref="UnreadableDataException">The znode contains data that this version cannot read. Nothing was changed.</exception>
-    /// <exception cref="IdempotencyMismatchException">
-    /// The idempotency key was used for a different request. Nothing was changed.
-    /// </exception>
-    /// <exception cref="IdempotencyInProgressException">An earlier request with the same idempotency key is still in flight.</exception>
     public async Task<IncrementResult> IncrementAsync(string name, IncrementOptions options, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -74,11 +68,7 @@ internal sealed class CounterRecipe
     }
 
     /// <summary>Sets a counter if a condition holds, creating it if it does not exist.</summary>
-    /// <param name="name">The counter.</param>
-    /// <param name="value">The value.</param>
     /// <param name="condition">The precondition for the change.</param>
-    /// <param name="key">The idempotency key; null for none.</param>
-    /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <param name="ttl">The time after which the counter expires, 1 ms to 400 days; null for never. It replaces the previous TTL.</param>
     /// <param name="keepsTtl">Whether the counter keeps its expiry, if any, instead of <paramref name="ttl"/> replacing it.</param>
     /// <returns>The new state; null if the condition did not hold and nothing was changed.</returns>
@@ -111,10 +101,7 @@ internal sealed class CounterRecipe
     }
 
     /// <summary>Removes a counter if a condition holds.</summary>
-    /// <param name="name">The counter.</param>
     /// <param name="condition">The precondition for the change.</param>
-    /// <param name="key">The idempotency key; null for none.</param>
-    /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <inheritdoc cref="IncrementAsync" path="/exception"/>
     public Task<RemoveResult> RemoveAsync(string name, StateCondition condition, KeyedRequest? key, CancellationToken cancellationToken)
     {
@@ -146,7 +133,6 @@ internal sealed class CounterRecipe
 
     /// <summary>Reads a counter. Linearizable.</summary>
     /// <returns>Null if it does not exist or has expired.</returns>
-    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     /// <exception cref="UnreadableDataException">The znode does not contain a counter.</exception>
     public async Task<CounterState?> GetAsync(string name, CancellationToken cancellationToken)
     {
@@ -168,7 +154,6 @@ internal sealed class CounterRecipe
     /// <summary>
     /// Waits until a counter exists, is within a range and has a version that the caller does not know, or until the timeout.
     /// </summary>
-    /// <param name="name">The counter.</param>
     /// <param name="atLeast">The lower bound of the range, inclusive.</param>
     /// <param name="atMost">The upper bound of the range, inclusive.</param>
     /// <param name="known">
@@ -176,12 +161,8 @@ internal sealed class CounterRecipe
     /// or expiry counts as a change and ends the wait too.
     /// </param>
     /// <param name="wait">The timeout.</param>
-    /// <param name="cancellationToken">Cancels the operation.</param>
     /// <returns>The current state, even on timeout; null if the counter does not exist.</returns>
-    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     /// <exception cref="UnreadableDataException">The znode does not contain a counter.</exception>
-    /// <exception cref="TooManyWaitersException">This instance has reached its limit of watchers.</exception>
-    /// <exception cref="DrainingException">This instance is shutting down, or has been unready for 5 s.</exception>
     public Task<CounterState?> WaitAsync(
         string name,
         long atLeast,
@@ -212,8 +193,6 @@ internal sealed class CounterRecipe
     /// <param name="prefix">The prefix that names must have; empty for all.</param>
     /// <param name="after">The name after which the page starts; empty for the first page.</param>
     /// <param name="limit">The page size, 1 to <see cref="PageRequest.MaxLimit"/>.</param>
-    /// <param name="cancellationToken">Stops waiting for the result.</param>
-    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     public async Task<Page<CounterState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
     {
         return (await _documents.ListAsync(new PageRequest(prefix, after, limit), cancellationToken)).Select(item =>

@@ -1,7 +1,6 @@
 namespace LockService.Recipes.Counters;
 
 /// <summary>The content of a counter's znode. Times are milliseconds on the shared clock.</summary>
-/// <param name="Value">The counter's value.</param>
 /// <param name="ExpiresAt">When the counter expires; null if it has no TTL.</param>
 internal sealed record StoredCounter(long Value, long? ExpiresAt)
 {

@@ -5,8 +5,6 @@ using LockService.Store.Feeds;
 namespace LockService.Recipes.Elections;
 
 /// <summary>Something that happened in an election.</summary>
-/// <param name="Type">What happened.</param>
-/// <param name="Name">The election.</param>
 public sealed record ElectionEvent(ElectionEventType Type, string Name) : CoordinationEvent
 {
     /// <inheritdoc/>

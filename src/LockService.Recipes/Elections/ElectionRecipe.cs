@@ -51,8 +51,6 @@ internal sealed class ElectionRecipe(
     /// Campaigns for leadership, waiting in the queue for at most <see cref="CampaignOptions.Wait"/>. Two campaigns with the same
     /// candidate name are separate entries in the queue.
     /// </summary>
-    /// <param name="name">The election; see <see cref="ResourceName"/>.</param>
-    /// <param name="options">The parameters of the request.</param>
     /// <param name="cancellationToken">
     /// Withdraws the candidacy. A lease that was granted concurrently is released, or kept for a retry if the request has an idempotency
     /// key.
@@ -97,12 +95,9 @@ internal sealed class ElectionRecipe(
     }
 
     /// <summary>Renews the leader's lease for at least its TTL, counted from when this request was sent.</summary>
-    /// <param name="name">The election.</param>
-    /// <param name="leaseId">The lease.</param>
     /// <param name="ttl">500 ms to 24 h. Null or a shorter time keeps the current TTL.</param>
     /// <param name="cancellationToken">Cancels the call, at the latest when its write has ended. The write may still be applied.</param>
     /// <returns>The lease; null if it has ended or never existed.</returns>
-    /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
     public async Task<Leadership?> RenewAsync(string name, string leaseId, TimeSpan? ttl, CancellationToken cancellationToken)
     {
         LeaseGrant? grant = await leaseManager.RenewAsync(leaseManager.ParseId(name, leaseId), new RenewTerms(ttl), cancellationToken);
@@ -115,13 +110,9 @@ internal sealed class ElectionRecipe(
     }
 
     /// <summary>Changes the leader's value. Does not renew its lease.</summary>
-    /// <param name="name">The election.</param>
-    /// <param name="leaseId">The lease.</param>
     /// <param name="value">Any JSON of at most <see cref="MaxValueBytes"/> bytes.</param>
-    /// <param name="key">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Cancels the request until its first write.</param>
     /// <returns>The lease; null if it has ended or never existed, in which case nothing was changed.</returns>
-    /// <inheritdoc cref="LockRecipe.ForceReleaseAsync" path="/exception"/>
     public Task<Leadership?> ProclaimAsync(
         string name,
         string leaseId,
@@ -179,10 +170,7 @@ internal sealed class ElectionRecipe(
     }
 
     /// <summary>Releases the leader's lease, and elects the first waiting candidate. Cannot be cancelled.</summary>
-    /// <param name="name">The election.</param>
-    /// <param name="leaseId">The lease.</param>
     /// <returns>False if the lease had already ended or never existed.</returns>
-    /// <inheritdoc cref="LockRecipe.RenewAsync" path="/exception"/>
     public Task<bool> ResignAsync(string name, string leaseId) => leaseManager.ReleaseAsync(leaseManager.ParseId(name, leaseId));
 
     /// <summary>
@@ -195,18 +183,12 @@ internal sealed class ElectionRecipe(
         leaseManager.ForceReleaseAsync(name, options, cancellationToken);
 
     /// <summary>Reads the leader and the candidates. The read is linearizable.</summary>
-    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
     public async Task<ElectionState> GetAsync(string name, CancellationToken cancellationToken) =>
         ElectionState.Of(await leaseReader.ReadAsync(leaseManager.ResourceNamed(name), cancellationToken));
 
     /// <summary>Waits until there is a leader with a later term, or until the timeout, and returns the current state.</summary>
-    /// <param name="name">The election.</param>
     /// <param name="after">The term that the leader's term must exceed.</param>
     /// <param name="wait">The timeout.</param>
-    /// <param name="cancellationToken">Cancels the operation.</param>
-    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
-    /// <exception cref="TooManyWaitersException">This instance has reached its limit of watchers.</exception>
-    /// <exception cref="DrainingException">This instance is shutting down, or has been unready for 5 s.</exception>
     public async Task<ElectionState> WaitForLeaderAsync(string name, long after, TimeSpan wait, CancellationToken cancellationToken)
     {
         return ElectionState.Of(
@@ -220,8 +202,6 @@ internal sealed class ElectionRecipe(
     /// <param name="prefix">The prefix that names must have; empty for all.</param>
     /// <param name="after">The name after which the page starts; empty for the first page.</param>
     /// <param name="limit">The page size, 1 to <see cref="PageRequest.MaxLimit"/>.</param>
-    /// <param name="cancellationToken">Stops waiting for the result.</param>
-    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     public async Task<Page<ElectionState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
     {
         Page<LeaseResourceState> page = await new LeaseListing(leaseStore, leaseReader, LeaseKind.Election, withWaiters: true).ReadAsync(
@@ -234,13 +214,9 @@ internal sealed class ElectionRecipe(
     }
 
     /// <summary>Subscribes to the events of an election. Dispose the subscription to stop.</summary>
-    /// <param name="name">The election.</param>
     /// <param name="lastEventId">
     /// The id of the last event received, to resume after it if it is still buffered; null to start with the current state.
     /// </param>
-    /// <param name="cancellationToken">Cancels the operation.</param>
-    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
-    /// <exception cref="TooManyWaitersException">This instance has reached its limit of event streams.</exception>
     public Task<Subscription<ElectionEvent>> ListenAsync(string name, string? lastEventId, CancellationToken cancellationToken) =>
         feeds.SubscribeAsync(leaseManager.ResourceNamed(name), ElectionEvent.Of, lastEventId, cancellationToken);
 

@@ -4,7 +4,6 @@ using LockService.Recipes.Leases;
 namespace LockService.Recipes.Elections;
 
 /// <summary>A leader's lease.</summary>
-/// <param name="Name">The election.</param>
 /// <param name="Candidate">The leader's name.</param>
 /// <param name="Value">The leader's published JSON value.</param>
 /// <param name="Term">Increases with every new leader, and serves as its fencing token.</param>

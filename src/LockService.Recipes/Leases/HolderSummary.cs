@@ -3,10 +3,7 @@ namespace LockService.Recipes.Leases;
 /// <summary>The holder of a lease.</summary>
 /// <param name="Owner">The holder's display name.</param>
 /// <param name="Mode">Exclusive or shared.</param>
-/// <param name="FencingToken">The fencing token of the lease.</param>
-/// <param name="AcquiredAt">The time of the grant.</param>
 /// <param name="Remaining">The approximate remaining TTL; null for a Curator or kazoo holder.</param>
-/// <param name="Metadata">The key-value pairs from the acquire request.</param>
 public sealed record HolderSummary(
     string Owner,
     LockMode Mode,

@@ -3,8 +3,6 @@ using LockService.Store.Feeds;
 namespace LockService.Recipes.Leases;
 
 /// <summary>An event in the stream of a lock, semaphore or election.</summary>
-/// <param name="Type">What happened.</param>
-/// <param name="Name">The resource's name.</param>
 public sealed record LeaseEvent(LeaseEventType Type, string Name) : CoordinationEvent
 {
     /// <inheritdoc/>

@@ -1,7 +1,6 @@
 namespace LockService.Recipes.Leases;
 
 /// <summary>A granted or renewed lease.</summary>
-/// <param name="Name">The name of the resource.</param>
 /// <param name="LeaseId">The secret that renews and releases it.</param>
 /// <param name="FencingToken">Higher than the token of every earlier exclusive grant of this resource.</param>
 /// <param name="Mode">Exclusive or shared.</param>

@@ -74,7 +74,6 @@ internal sealed class LeaseMetrics
     internal BlockingHolder[] Blocking { private get; set; } = [];
 
     /// <summary>Records a finished acquire request.</summary>
-    /// <param name="request">The request.</param>
     /// <param name="result">The result; null if the request failed or was cancelled.</param>
     /// <param name="waited">The duration of the request.</param>
     internal void RecordAcquire(LeaseRequest request, AcquireResult? result, TimeSpan waited)

@@ -1,7 +1,6 @@
 namespace LockService.Recipes.Leases;
 
 /// <summary>The state of a lease, as returned to its holder.</summary>
-/// <param name="Name">The name of the resource.</param>
 /// <param name="Holder">The holder, with the time of the grant and the remaining TTL.</param>
 /// <param name="Ttl">The TTL that a renewal uses by default.</param>
 public sealed record LeaseState(string Name, HolderSummary Holder, TimeSpan Ttl)

@@ -1,7 +1,6 @@
 namespace LockService.Recipes.Leases;
 
 /// <summary>An edge of the wait-for graph.</summary>
-/// <param name="Lock">The lock's name.</param>
 /// <param name="Waiter">The owner that waits.</param>
 /// <param name="Blocker">The owner that holds the lock or is an earlier waiter.</param>
 /// <param name="Holds">True if the blocker is a holder, false if it is a waiter.</param>

@@ -1,6 +1,5 @@
 namespace LockService.Recipes.Queues;
 
 /// <summary>A message group that waits behind a dead letter.</summary>
-/// <param name="GroupId">The group.</param>
 /// <param name="MessageId">The dead letter.</param>
 public sealed record BlockedGroup(string GroupId, string MessageId);

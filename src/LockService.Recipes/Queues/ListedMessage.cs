@@ -1,11 +1,8 @@
 namespace LockService.Recipes.Queues;
 
 /// <summary>A message as it appears in a listing.</summary>
-/// <param name="MessageId">Its id.</param>
-/// <param name="State">The message's state.</param>
 /// <param name="Body">The body, UTF-8 JSON.</param>
 /// <param name="Priority">The priority, 0 to 9.</param>
-/// <param name="DeliveryCount">How often it was delivered.</param>
 /// <param name="EnqueuedAt">When the message was enqueued, on ZooKeeper's wall clock. Informational only.</param>
 public sealed record ListedMessage(
     string MessageId,

@@ -3,8 +3,6 @@ using LockService.Store.Feeds;
 namespace LockService.Recipes.Queues;
 
 /// <summary>An event of a queue.</summary>
-/// <param name="Type">What happened.</param>
-/// <param name="Name">The queue.</param>
 public sealed record QueueEvent(QueueEventType Type, string Name) : CoordinationEvent
 {
     /// <inheritdoc/>

@@ -75,15 +75,8 @@ internal sealed class QueueRecipe(
     /// <summary>Appends messages, all or none, in the order given.</summary>
     /// <param name="name">The queue, which is created if it does not exist.</param>
     /// <param name="messages">1 to 100 messages, whose bodies total at most 900 KiB.</param>
-    /// <param name="key">The idempotency key; null for none.</param>
     /// <param name="cancellationToken">Stops waiting for the result. The messages may still be enqueued.</param>
     /// <returns>One result for each message, in order.</returns>
-    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time. Nothing was changed.</exception>
-    /// <exception cref="OutcomeUnknownException">The messages may have been enqueued.</exception>
-    /// <exception cref="IdempotencyMismatchException">
-    /// The idempotency key was used for a different request. Nothing was changed.
-    /// </exception>
-    /// <exception cref="IdempotencyInProgressException">An earlier request with the same idempotency key is still in flight.</exception>
     public async Task<IReadOnlyList<EnqueueResult>> EnqueueAsync(
         string name,
         IReadOnlyList<NewMessage> messages,
@@ -115,7 +108,6 @@ internal sealed class QueueRecipe(
     }
 
     /// <summary>Leases ready messages: by descending priority, then in enqueue order.</summary>
-    /// <param name="name">The queue.</param>
     /// <param name="max">
     /// The maximum number of messages, 1 to 100. See <see cref="MessageLeaser.Assign"/> for when fewer are returned.
     /// </param>
@@ -131,16 +123,9 @@ internal sealed class QueueRecipe(
     /// <param name="liveness">Reports whether the waiting client still responds. While it does not, messages go to other consumers.</param>
     /// <param name="owner">The consumer's name for the delivery history; null for none.</param>
     /// <returns>The messages; empty on timeout.</returns>
-    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time. Nothing was changed.</exception>
     /// <exception cref="OutcomeUnknownException">
     /// Messages may have been leased. They return to the queue when their leases expire at the latest.
     /// </exception>
-    /// <exception cref="TooManyWaitersException">This instance has reached its limit of waiters.</exception>
-    /// <exception cref="DrainingException">This instance is shutting down, or has been unready for 5 s.</exception>
-    /// <exception cref="IdempotencyMismatchException">
-    /// The idempotency key was used for a different request. Nothing was changed.
-    /// </exception>
-    /// <exception cref="IdempotencyInProgressException">An earlier request with the same idempotency key is still in flight.</exception>
     public Task<IReadOnlyList<LeasedMessage>> DequeueAsync(
         string name,
         int max,
@@ -162,14 +147,10 @@ internal sealed class QueueRecipe(
     }
 
     /// <summary>Acknowledges leased messages, which deletes them. All valid leases are acknowledged in one transaction.</summary>
-    /// <param name="name">The queue.</param>
-    /// <param name="leaseIds">The leases.</param>
     /// <param name="cancellationToken">Stops waiting for the result. The messages may still be acknowledged.</param>
     /// <returns>
     /// The ids in <paramref name="leaseIds"/> whose leases had already ended, in order; empty if all messages were acknowledged.
     /// </returns>
-    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time. Nothing was changed.</exception>
-    /// <exception cref="OutcomeUnknownException">The change may or may not have been applied.</exception>
     public Task<IReadOnlyList<string>> AckAsync(string name, IReadOnlyList<string> leaseIds, CancellationToken cancellationToken) =>
         consumers.AckAsync(queues.GetOrAdd(name), leaseIds, cancellationToken);
 
@@ -177,8 +158,6 @@ internal sealed class QueueRecipe(
     /// Returns leased messages to the queue. A message that is rejected, or fails its last delivery, becomes a dead
     /// letter.
     /// </summary>
-    /// <param name="name">The queue.</param>
-    /// <param name="leaseIds">The leases.</param>
     /// <param name="delay">
     /// How long the messages stay hidden: null for the queue's backoff, or for no delay after a release. Ignored for dead letters.
     /// </param>
@@ -186,7 +165,6 @@ internal sealed class QueueRecipe(
     /// <param name="reason">The reason to store in the delivery history, of any length; null for none.</param>
     /// <param name="outcome">Failed, released or rejected.</param>
     /// <returns>The ids of the leases that had already ended.</returns>
-    /// <inheritdoc cref="AckAsync" path="/exception"/>
     public async Task<IReadOnlyList<string>> NackAsync(
         string name,
         IReadOnlyList<string> leaseIds,
@@ -202,11 +180,8 @@ internal sealed class QueueRecipe(
     }
 
     /// <summary>Restarts the leases of messages.</summary>
-    /// <param name="name">The queue.</param>
-    /// <param name="leaseIds">The leases.</param>
     /// <param name="lease">The new duration, 500 ms to 24 h. If it is null or shorter, a lease keeps its duration.</param>
     /// <param name="cancellationToken">Cancels the call, at the latest when its write has ended. The write may still be applied.</param>
-    /// <inheritdoc cref="AckAsync" path="/exception"/>
     public Task<ExtendResult> ExtendAsync(string name, IReadOnlyList<string> leaseIds, TimeSpan? lease, CancellationToken cancellationToken)
     {
         AcquireOptions.ThrowIfInvalidTtl(lease ?? TimeSpan.FromSeconds(1));
@@ -218,7 +193,6 @@ internal sealed class QueueRecipe(
     /// Reads a queue's settings and message counts. The result reflects every change that was acknowledged before the call.
     /// </summary>
     /// <returns>Null if the queue does not exist.</returns>
-    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     public Task<QueueState?> GetAsync(string name, CancellationToken cancellationToken)
     {
         ResourceName.ThrowIfInvalid(name);
@@ -229,19 +203,14 @@ internal sealed class QueueRecipe(
     /// <param name="prefix">The prefix that names must have; empty for all.</param>
     /// <param name="after">The name after which the page starts; empty for the first page.</param>
     /// <param name="limit">The page size, 1 to <see cref="PageRequest.MaxLimit"/>.</param>
-    /// <param name="cancellationToken">Stops waiting for the result.</param>
-    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     public Task<Page<QueueState>> ListAsync(string prefix, string after, int limit, CancellationToken cancellationToken) =>
         listing.ReadAsync(new PageRequest(prefix, after, limit), cancellationToken);
 
     /// <summary>Changes a queue's settings atomically if a condition holds, creating the queue if it does not exist.</summary>
-    /// <param name="name">The queue.</param>
     /// <param name="change">
     /// Returns the new settings, given the current ones or those of a new queue. It is called again after a conflict.
     /// </param>
     /// <param name="condition">The precondition on the current settings.</param>
-    /// <param name="key">The idempotency key; null for none.</param>
-    /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <returns>
     /// The queue with this request's settings, even if they have been replaced since; null if the condition did not hold.
     /// </returns>
@@ -298,16 +267,9 @@ internal sealed class QueueRecipe(
     }
 
     /// <summary>Deletes a queue and all its messages if a condition holds. Their leases end at once.</summary>
-    /// <param name="name">The queue.</param>
     /// <param name="condition">The precondition on the current settings.</param>
-    /// <param name="key">The idempotency key; null for none.</param>
-    /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <param name="asOf">A <see cref="QueueState.AsOf"/> after which no message may have been enqueued; null for none.</param>
     /// <exception cref="QueueChangedException">The state that the request named has changed.</exception>
-    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable. Nothing was changed.</exception>
-    /// <exception cref="OutcomeUnknownException">The write may or may not have been applied.</exception>
-    /// <exception cref="IdempotencyMismatchException">The idempotency key was used for a different request.</exception>
-    /// <exception cref="IdempotencyInProgressException">An earlier request with the same idempotency key is still in flight.</exception>
     public Task<RemoveResult> RemoveAsync(
         string name,
         StateCondition condition,
@@ -335,10 +297,7 @@ internal sealed class QueueRecipe(
     }
 
     /// <summary>Pauses or resumes deliveries. A paused queue still accepts enqueues and acknowledgements.</summary>
-    /// <param name="name">The queue.</param>
     /// <param name="pauses">True to pause, false to resume.</param>
-    /// <param name="key">The idempotency key; null for none.</param>
-    /// <param name="cancellationToken">Stops waiting for the result.</param>
     /// <returns>The new state; null if the queue does not exist.</returns>
     /// <inheritdoc cref="RemoveAsync" path="/exception"/>
     public async Task<QueueState?> PauseAsync(string name, bool pauses, KeyedRequest? key, CancellationToken cancellationToken)

@@ -3,8 +3,6 @@ using LockService.Store.Documents;
 namespace LockService.Recipes.Queues;
 
 /// <summary>The settings and message counts of a queue.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Settings">Its settings.</param>
 public sealed record QueueState(string Name, QueueSettings Settings)
 {
     /// <summary>The version of the settings, for use in a <see cref="StateCondition"/>. Equal settings have the same version.</summary>

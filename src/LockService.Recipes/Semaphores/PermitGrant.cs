@@ -3,8 +3,6 @@ using LockService.Recipes.Leases;
 namespace LockService.Recipes.Semaphores;
 
 /// <summary>A lease on permits.</summary>
-/// <param name="Name">The semaphore.</param>
-/// <param name="Permits">The number of permits.</param>
 /// <param name="LeaseId">The secret that renews and releases it.</param>
 /// <param name="FencingToken">The zxid of the grant. Leases that are granted together share a token.</param>
 /// <param name="Owner">The owner from the request.</param>

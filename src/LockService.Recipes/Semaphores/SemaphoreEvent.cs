@@ -5,7 +5,6 @@ namespace LockService.Recipes.Semaphores;
 
 /// <summary>Something that happened to a semaphore.</summary>
 /// <param name="Type">The type of event. Semaphores have the same types as locks.</param>
-/// <param name="Name">The semaphore.</param>
 public sealed record SemaphoreEvent(LeaseEventType Type, string Name) : CoordinationEvent
 {
     /// <inheritdoc/>

@@ -3,9 +3,7 @@ using LockService.Recipes.Leases;
 namespace LockService.Recipes.Semaphores;
 
 /// <summary>The limit, holders and waiters of a semaphore.</summary>
-/// <param name="Name">The semaphore.</param>
 /// <param name="Limit">The total number of permits.</param>
-/// <param name="Available">The number of free permits.</param>
 /// <param name="Holders">The first 100 holders, or 10 in a rejection.</param>
 /// <param name="Waiters">The first 100 waiters in the order in which they will be served.</param>
 /// <param name="QueueLength">Number of all waiters.</param>
@@ -59,7 +57,6 @@ public sealed record SemaphoreState(
 /// <summary>A request that waits for permits.</summary>
 /// <param name="Position">The queue position, starting at 1.</param>
 /// <param name="Owner">The waiter's display name.</param>
-/// <param name="Permits">The number of permits.</param>
 /// <param name="Waiting">The approximate time that it has waited.</param>
 public sealed record PermitWaiter(int Position, string Owner, int Permits, TimeSpan Waiting)
 {

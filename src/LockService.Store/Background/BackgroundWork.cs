@@ -15,7 +15,6 @@ namespace LockService.Store.Background;
 /// work logs each type of exception at most once a minute.
 /// </para>
 /// </remarks>
-/// <param name="clock">The source of time.</param>
 /// <param name="logger">Receives the failures.</param>
 public sealed partial class BackgroundWork(TimeProvider clock, ILogger<BackgroundWork> logger)
 {
@@ -35,7 +34,6 @@ public sealed partial class BackgroundWork(TimeProvider clock, ILogger<Backgroun
 
     /// <summary>Runs work on the calling thread until its first wait, and from then on in the background. Never throws.</summary>
     /// <param name="name">What the work does, such as "expiring leases". One of a fixed set of texts, so never a resource's name.</param>
-    /// <param name="work">The work.</param>
     public void Start(string name, Func<Task> work) => _ = RunAsync(name, work);
 
     /// <summary>Like <see cref="Start"/>, for a caller that needs to know when the work has ended. The task never fails.</summary>
@@ -55,7 +53,6 @@ public sealed partial class BackgroundWork(TimeProvider clock, ILogger<Backgroun
 
     /// <summary>Logs an exception that background work has caught in order to continue.</summary>
     /// <param name="name">What the work does; see <see cref="Start"/>.</param>
-    /// <param name="failure">The exception.</param>
     /// <param name="delaysClients">Whether clients are waiting for the work, which makes a failure of the store a warning.</param>
     internal void Report(string name, Exception failure, bool delaysClients = false)
     {

@@ -8,7 +8,6 @@ namespace LockService.Store.Background;
 /// more than <paramref name="maxConcurrency"/> background writes. The round-robin keeps a group with a large backlog from delaying the
 /// others. Thread-safe.
 /// </remarks>
-/// <param name="background">Runs the items.</param>
 /// <param name="name">What the items do; see <see cref="BackgroundWork.Start"/>.</param>
 /// <param name="maxConcurrency">How many items run at the same time.</param>
 /// <param name="run">Processes one item. An item that throws is not retried.</param>

@@ -12,7 +12,6 @@ namespace LockService.Store.Batching;
 /// Thread-safe. At most one batch or one holder of <see cref="RequestExclusiveAccess"/> is active at a time, so <see cref="CurrentBatch"/>
 /// and the state of a derived class need no further locking.
 /// </remarks>
-/// <param name="background">Runs the batches.</param>
 /// <param name="capacity">The limit on the total <see cref="SizeOf"/> of all waiting requests.</param>
 internal abstract class BatchingQueue<T>(BackgroundWork background, long capacity)
 {

@@ -7,15 +7,12 @@ namespace LockService.Store.Batching;
 /// Coalesces concurrent reads of a resource. All requests that arrive while a read is in flight share the next read. A shared read stays
 /// linearizable, because it starts after all its requests have arrived.
 /// </summary>
-/// <param name="background">Runs the reads.</param>
 internal sealed class ReadCoalescer<T>(BackgroundWork background) : BatchingQueue<CoalescedRead<T>>(background, MaxWaiting)
 {
     private const int MaxWaiting = 20_000;
 
     /// <param name="resource">Identifies the resource.</param>
     /// <param name="read">Reads the resource, within a deadline of its own. Called for only one of the requests that share a read.</param>
-    /// <param name="cancellationToken">Stops waiting for the result.</param>
-    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     internal Task<T> ReadAsync(string resource, Func<Task<T>> read, CancellationToken cancellationToken)
     {
         var request = new CoalescedRead<T>(resource, read);

@@ -30,10 +30,8 @@ internal sealed class CommitLogCacheLimiter(Func<long> allowance)
     /// Counts a transaction that is about to be sent. If it would exceed the allowance, this may first push the earlier transactions out of
     /// the servers' caches by sending 500 tiny ones.
     /// </summary>
-    /// <param name="client">The session.</param>
     /// <param name="path">The pipeline's sequence znode, which the evicting transactions check.</param>
     /// <param name="bytes">The size of the transaction.</param>
-    /// <param name="cancellationToken">Cancels the operation.</param>
     /// <exception cref="ZooKeeperException">ZooKeeper did not respond.</exception>
     internal async Task ReserveAsync(ZooKeeperClient client, string path, int bytes, CancellationToken cancellationToken)
     {

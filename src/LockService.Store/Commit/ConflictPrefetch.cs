@@ -83,7 +83,6 @@ internal sealed class ConflictPrefetch
     private static IEnumerable<string> NodesOf(WriteOperation operation) =>
         operation is WriteOperation.Create ? [operation.Path, ParentOf(operation.Path)] : [operation.Path];
 
-    /// <param name="write">The write to check.</param>
     /// <param name="nodes">The prefetched stats by path; null for a missing znode.</param>
     /// <param name="changed">The paths that earlier writes in the batch change, for which the prefetched stats do not apply.</param>
     /// <returns>The predicted rejection; null if the write may succeed.</returns>

@@ -12,7 +12,6 @@ internal sealed class PeerCommitMonitor(StoreClient store, CoordinationOptions o
     private readonly string _parent = CommitPipelines.PathOf(options.Root);
 
     /// <summary>Reads the commit progress of the other instances. Two equal results mean that they committed nothing in between.</summary>
-    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     internal Task<PeerCommitState> ReadAsync(CancellationToken cancellationToken) =>
         store.RunWithRetriesAsync(
             async (client, token) =>

@@ -14,7 +14,6 @@ internal sealed class ZxidTimeline
     private int _next;
 
     /// <summary>Records one of this instance's committed transactions.</summary>
-    /// <param name="zxid">The transaction's zxid.</param>
     /// <param name="sentAt">When its first attempt was sent, as a monotonic timestamp.</param>
     internal void Record(long zxid, long sentAt)
     {

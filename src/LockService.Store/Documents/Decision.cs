@@ -4,7 +4,6 @@ namespace LockService.Store.Documents;
 
 /// <summary>The decision of a change: the new content and the outcome for the caller.</summary>
 /// <param name="IsEffective">False if the change is rejected and the document stays unchanged.</param>
-/// <param name="Content">The new content.</param>
 /// <param name="Outcome">The outcome to return to the caller.</param>
 internal readonly record struct Decision<T, TOutcome>(bool IsEffective, T Content, TOutcome Outcome)
 {

@@ -43,7 +43,6 @@ internal abstract class DocumentChange<T>(Deadline deadline, IdempotencyRecord? 
 /// If true, this is the last change in its write, and later changes go into the next write. Set it if the result includes the zxid as the
 /// version of the new state. Otherwise a later change in the same write would give a different state the same zxid.
 /// </param>
-/// <param name="deadline">The request's deadline.</param>
 /// <param name="record">The idempotency record to create in the same transaction; null for none.</param>
 internal sealed class DocumentChange<T, TOutcome>(
     Func<DocumentNode<T>, Decision<T, TOutcome>> apply,

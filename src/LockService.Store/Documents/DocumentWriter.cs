@@ -433,7 +433,6 @@ internal sealed class DocumentWriter<T, TOutcome>(
         && reader.CanInterpret(format, known.Document.Content);
 
     /// <summary>Caches the state of the document after a read or a write.</summary>
-    /// <param name="document">The state.</param>
     /// <param name="session">The value of <see cref="Session"/> before the read that the state is based on.</param>
     internal void Cache(DocumentNode<T> document, ZooKeeperClient session) => Volatile.Write(ref _cached, EntryFor(document, session));
 
@@ -481,7 +480,6 @@ internal sealed class DocumentWriter<T, TOutcome>(
     }
 
     /// <summary>The state on which an attempt decides.</summary>
-    /// <param name="Document">The state.</param>
     /// <param name="IsCached">Whether the state may be stale, so that only a write's version check can confirm a decision.</param>
     /// <param name="Session">The session from before the read.</param>
     private readonly record struct Basis(DocumentNode<T> Document, bool IsCached, ZooKeeperClient Session);

@@ -52,7 +52,6 @@ internal sealed class ObsoleteZnodeDeleter
     }
 
     /// <summary>Reads the directory's version. Call this before reading the documents that may be deleted.</summary>
-    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     internal static Task<ObsoleteZnodeDeleter> BeginAsync(
         string directory,
         StoreClient store,

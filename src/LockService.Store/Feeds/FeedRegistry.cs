@@ -30,8 +30,6 @@ internal sealed class FeedRegistry<TEvent>(
     private bool IsDraining => lifetime.Draining.IsCancellationRequested;
 
     /// <summary>Adds a listener to a directory's feed, starting the feed if necessary. Dispose the result to stop listening.</summary>
-    /// <exception cref="TooManyWaitersException">This instance has reached its limit of listeners.</exception>
-    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
     internal async Task<Listener> ListenAsync(string directory, Func<Feed<TEvent>> newFeed, CancellationToken cancellationToken)
     {
         if (IsDraining && !lifetime.Stopping.IsCancellationRequested)
@@ -62,8 +60,6 @@ internal sealed class FeedRegistry<TEvent>(
     /// If <paramref name="changesIn"/> returns a time after which the state changes without an event, it is also read again then.
     /// </summary>
     /// <returns>The state that was read last.</returns>
-    /// <exception cref="TooManyWaitersException">This instance has reached its limit of listeners.</exception>
-    /// <exception cref="DrainingException">This instance is draining.</exception>
     internal async Task<T> WaitUntilAsync<T>(
         string directory,
         Func<Feed<TEvent>> newFeed,

@@ -235,7 +235,5 @@ internal sealed class RecordIndex(StoreClient store, CoordinationOptions options
 }
 
 /// <summary>A record whose retention has passed.</summary>
-/// <param name="ShardPath">The path of its shard.</param>
 /// <param name="Name">Its name in the shard.</param>
-/// <param name="DataBytes">The size of its data.</param>
 internal readonly record struct ExpiredRecord(string ShardPath, string Name, int DataBytes);

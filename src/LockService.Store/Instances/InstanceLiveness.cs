@@ -26,7 +26,6 @@ internal sealed class InstanceLiveness(StoreClient store, BatchedReads reads, Ba
     internal static string PathOf(string root) => $"{root}/sessions";
 
     /// <summary>Returns the name of this instance's znode for the current session, creating it if necessary.</summary>
-    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
     internal Task<string> GetOrCreateOwnIdAsync(Deadline deadline)
     {
         lock (_gate)
@@ -60,7 +59,6 @@ internal sealed class InstanceLiveness(StoreClient store, BatchedReads reads, Ba
     /// Lists the ephemeral znodes of all live instances. If a waiter was stored before this call and its znode is not in the result, the
     /// session of the waiter's instance has ended for good: the read is linearizable, and names are never reused.
     /// </summary>
-    /// <exception cref="StoreUnavailableException">ZooKeeper is unavailable.</exception>
     internal Task<IReadOnlySet<string>> ListAliveAsync(Deadline deadline) => store.RunWithRetriesAsync(ListAliveAsync, deadline);
 
     private Task<string> GetOrCreateOwnIdAsync(ZooKeeperClient client)

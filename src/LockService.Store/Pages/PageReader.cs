@@ -26,11 +26,9 @@ internal sealed partial class PageReader(BatchedReads reads, TimeProvider clock,
     private long _evictedAt = clock.GetTimestamp();
 
     /// <summary>Returns the content with its whole lists, for the given state of a document or a newer one.</summary>
-    /// <param name="client">The session.</param>
     /// <param name="path">The document's znode.</param>
     /// <param name="node">That znode as it was read; null if it does not exist.</param>
     /// <param name="parse">Parses the znode's data; returns null if it is invalid.</param>
-    /// <param name="cancellationToken">Cancels the reads.</param>
     /// <returns>
     /// The znode that the content belongs to, and the content, which is null if the znode is missing, empty or unreadable.
     /// </returns>

@@ -36,7 +36,6 @@ internal sealed partial class RecordBudgetMonitor(StoreLimits limits, TimeProvid
 
     /// <summary>Checks the usage after a request with an idempotency key has been admitted.</summary>
     /// <param name="total">The records of all principals.</param>
-    /// <param name="principal">The request's principal.</param>
     /// <param name="own">The records of that principal; null if it is not limited to a share.</param>
     internal void Check(UsageMeter total, string? principal, UsageMeter? own)
     {

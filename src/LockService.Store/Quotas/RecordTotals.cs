@@ -8,8 +8,6 @@ namespace LockService.Store.Quotas;
 /// <c>&lt;root&gt;/idempotency</c>. ZooKeeper's quota statistics cannot provide these totals: the service already uses the statistics for
 /// its whole root, and ZooKeeper does not keep correct statistics for a subtree of a tree that it already counts.
 /// </summary>
-/// <param name="Count">The number of records.</param>
-/// <param name="DataBytes">The size of their data.</param>
 /// <param name="Zxid">Records created after this transaction are not included.</param>
 internal readonly record struct RecordTotals(long Count, long DataBytes, long Zxid)
 {

@@ -210,7 +210,6 @@ internal sealed class UsageSamples
 }
 
 /// <summary>A pointer to something that an account has stored: a znode, or one version of a znode's data.</summary>
-/// <param name="Path">The znode.</param>
 /// <param name="Zxid">The transaction that created the znode or wrote the data.</param>
 /// <param name="IsData">
 /// True if the sample points to the data, so that the next write to the znode invalidates it. False if it points to the znode itself, so

@@ -52,7 +52,6 @@ internal sealed class DirectoryIndex : IAsyncDisposable
     /// <param name="client">A new session, which the index owns.</param>
     /// <param name="directory">The parent znode of the resources.</param>
     /// <param name="background">Runs the loop that applies the watch events.</param>
-    /// <param name="clock">The time source.</param>
     internal DirectoryIndex(ZooKeeperClient client, string directory, BackgroundWork background, TimeProvider clock)
     {
         _client = client;

@@ -13,7 +13,6 @@ namespace LockService.Store.Sessions;
 /// </remarks>
 /// <param name="storeDeadline">The deadline of a request.</param>
 /// <param name="changed">Called after <see cref="IsLate"/> has changed, with the timestamp at which the deciding probe was sent.</param>
-/// <param name="clock">The source of time.</param>
 internal sealed class CommitProbe(TimeSpan storeDeadline, Action<long> changed, TimeProvider clock)
 {
     /// <summary>The pause between probes.</summary>

@@ -8,14 +8,10 @@ namespace LockService.Store.Sessions;
 /// Admits a session for use only if <see cref="EnsembleGuard"/> finds no server with other data, and the store is still the same. One loop
 /// calls <see cref="SuperviseAsync"/>; any thread may read the result.
 /// </summary>
-/// <param name="options">The settings.</param>
-/// <param name="sessions">The sessions to check.</param>
 /// <param name="servers">The server list, which is updated before each check.</param>
 /// <param name="outages">Records an outage when a session loses its admission.</param>
 /// <param name="refuse">Receives the reason why a session was not admitted.</param>
 /// <param name="onAdmitted">Is called after each check that a session has passed.</param>
-/// <param name="clock">The source of time.</param>
-/// <param name="log">The log.</param>
 internal sealed partial class EnsembleSupervisor(
     CoordinationOptions options,
     SessionSource sessions,

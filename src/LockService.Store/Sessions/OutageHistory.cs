@@ -63,7 +63,6 @@ internal sealed class OutageHistory
     /// <summary>Extends the countdown of a lease by the outages since it began, but to at most one TTL after the last outage.</summary>
     /// <param name="end">The timestamp at which the countdown would end without outages.</param>
     /// <param name="earlier">The <see cref="Total"/> when the countdown began.</param>
-    /// <param name="ttl">The lease's TTL.</param>
     /// <returns>The timestamp at which the countdown ends.</returns>
     internal long Extend(long end, TimeSpan earlier, TimeSpan ttl)
     {

@@ -10,8 +10,6 @@ namespace LockService.Store.Sessions;
 /// <param name="outages">The instance's outages.</param>
 /// <param name="servers">The servers' states.</param>
 /// <param name="cause">Returns why the instance is unready, as far as the session knows; null if there is nothing to log.</param>
-/// <param name="clock">The source of time.</param>
-/// <param name="logger">The logger.</param>
 internal sealed partial class OutageLogger(
     OutageHistory outages,
     ServerMonitor servers,

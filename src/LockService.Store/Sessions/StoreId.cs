@@ -6,7 +6,6 @@ namespace LockService.Store.Sessions;
 /// Identifies a store by the last write to its root znode. The service writes the root only when it sets up an empty store, and a restore
 /// writes it again.
 /// </summary>
-/// <param name="Zxid">The zxid of that write.</param>
 /// <param name="Time">Its time, because two new stores can have the same zxids.</param>
 internal readonly record struct StoreId(long Zxid, long Time)
 {

@@ -37,8 +37,6 @@ internal sealed class TransactionRunner(ZnodeStore store, TurnTaking turns, Time
     /// The outcome of the last decision, and the commit. The commit is null if the decision was not to commit, or a
     /// <see cref="WriteAttachment"/> was rejected.
     /// </returns>
-    /// <exception cref="StoreUnavailableException">The transaction was not applied.</exception>
-    /// <exception cref="OutcomeUnknownException">The transaction may have been applied.</exception>
     internal async Task<(T Outcome, CommitResult? Written)> RunAsync<T>(
         IEnumerable<TransactionParticipant> participants,
         Func<(bool Commits, T Outcome)> decide,

@@ -52,7 +52,10 @@ internal static class QueueSteps
     {
         QueueTree tree = await TreeAsync(cluster);
         TailRecord tail = TailRecord.Parse((await cluster.Observer.GetDataAsync(tree.Tail))!.Data);
-        long[] next = [.. tail.Next.Select((number, priority) => priority < priorities ? number + (long)(segments * SegmentName.Size) : number)];
+        long[] next =
+        [
+            .. tail.Next.Select((number, priority) => priority < priorities ? number + (long)(segments * SegmentName.Size) : number),
+        ];
         await cluster.Observer.SetDataAsync(tree.Tail, (tail with { Next = next }).ToBytes(), -1);
     }
 

@@ -63,7 +63,10 @@ public sealed class BatchedReadsTests(ZooKeeperFixture zooKeeper) : IClassFixtur
         _proxy.Resume();
 
         await first;
-        Assert.Equal(Enumerable.Range(0, 50).Select(i => i % 2 == 0 ? 1 : (int?)null), (await Task.WhenAll(stats)).Select(stat => stat?.ChildCount));
+        Assert.Equal(
+            Enumerable.Range(0, 50).Select(i => i % 2 == 0 ? 1 : (int?)null),
+            (await Task.WhenAll(stats)).Select(stat => stat?.ChildCount)
+        );
         Assert.Equal(BatchRouter.Batchers, _proxy.Requests.Count(request => request.Kind == RequestKind.MultiRead));
         Assert.Equal(2, _proxy.Requests.Count(request => request.Kind == RequestKind.Exists));
         Assert.Equal(1, _proxy.Requests.Count(request => request.Kind == RequestKind.Sync));

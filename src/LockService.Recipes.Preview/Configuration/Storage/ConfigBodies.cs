@@ -42,7 +42,6 @@ internal sealed class ConfigBodies(ZnodeStore store, CoordinationOptions options
 
     /// <summary>Reads the body of a version.</summary>
     /// <returns>Null if it has been removed.</returns>
-    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     internal async Task<ReadOnlyMemory<byte>?> ReadAsync(StoredVersion version, CancellationToken cancellationToken)
     {
         LinkedListNode<KnownBody> known = Find(version.Body, version.Size);

@@ -1,11 +1,9 @@
 namespace LockService.Recipes.Preview.Configuration.Storage;
 
 /// <summary>A version of a configuration key.</summary>
-/// <param name="Key">The key.</param>
 /// <param name="Version">The version number, which starts at 1 when the key is created.</param>
 /// <param name="Tag">The entity tag: the zxid of the key's last change. It increases even across deletion and re-creation.</param>
 /// <param name="Size">The size of the body in bytes.</param>
-/// <param name="ContentType">The media type of the body.</param>
 /// <param name="ModifiedAt">When the version was written, on an instance's wall clock. Informational only.</param>
 /// <param name="ModifiedBy">The author of the version.</param>
 /// <param name="Comment">The author's comment; null for none.</param>

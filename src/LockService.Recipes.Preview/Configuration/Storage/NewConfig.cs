@@ -2,7 +2,6 @@ namespace LockService.Recipes.Preview.Configuration.Storage;
 
 /// <summary>A value to write to a configuration key.</summary>
 /// <param name="Body">Any bytes, <see cref="ConfigurationRecipe.MaxBodyBytes"/> at most.</param>
-/// <param name="ContentType">The media type of the body.</param>
 /// <param name="By">The author of the version.</param>
 /// <param name="Comment">The author's comment; null for none.</param>
 public sealed record NewConfig(ReadOnlyMemory<byte> Body, string ContentType, string By, string? Comment)

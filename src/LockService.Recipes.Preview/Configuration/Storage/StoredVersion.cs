@@ -4,7 +4,6 @@ namespace LockService.Recipes.Preview.Configuration.Storage;
 /// <param name="Version">The version number, which starts at 1 when the key is created.</param>
 /// <param name="Body">The name of the body's znode. A rollback shares the body of the version that it restores.</param>
 /// <param name="Size">The size of the body in bytes.</param>
-/// <param name="ContentType">The media type of the body.</param>
 /// <param name="At">When the version was written, on an instance's wall clock. Informational only.</param>
 /// <param name="By">The author of the version.</param>
 /// <param name="Comment">The author's comment; null for none.</param>

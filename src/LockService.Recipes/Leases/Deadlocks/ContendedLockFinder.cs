@@ -26,7 +26,6 @@ internal sealed class ContendedLockFinder(LeaseStore leaseStore, DirectoryIndexe
     /// Returns the names of the locks that may have waiters. A lock is certain to be included if it has a waiter throughout the call. A
     /// small directory has no index, and all its names are returned.
     /// </summary>
-    /// <exception cref="StoreUnavailableException">ZooKeeper did not respond in time.</exception>
     internal async Task<IReadOnlyList<string>> FindAsync(CancellationToken cancellationToken)
     {
         DirectoryIndex? index = await store.InSessionAsync(

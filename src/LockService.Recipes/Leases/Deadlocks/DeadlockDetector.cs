@@ -23,7 +23,6 @@ internal sealed class DeadlockDetector(LeaseStore leaseStore, ContendedLockFinde
     private DocumentRepository<LeaseDocument?, bool> Locks => leaseStore.Of(LeaseKind.Lock).Documents;
 
     /// <summary>Reads the wait-for graph of the selected locks. It includes every wait that lasts for the whole call.</summary>
-    /// <exception cref="StoreUnavailableException">The read timed out.</exception>
     internal async Task<WaitGraph> ReadAsync(Func<string, bool> isWanted, CancellationToken cancellationToken)
     {
         (List<WaitEdge> edges, bool isTruncated) = await ReadEdgesAsync(isWanted, cancellationToken);

@@ -3,7 +3,6 @@ using LockService.Recipes.Leases.Model;
 namespace LockService.Recipes.Leases.Deadlocks;
 
 /// <summary>An edge of the wait-for graph.</summary>
-/// <param name="Lock">The lock's name.</param>
 /// <param name="Waiter">The znode name of the waiter's future lease.</param>
 /// <param name="Blocker">The znode name of the holder or earlier waiter that blocks it.</param>
 /// <param name="Wait">The edge with owner names, as the API returns it.</param>

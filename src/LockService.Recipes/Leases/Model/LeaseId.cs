@@ -11,7 +11,6 @@ namespace LockService.Recipes.Leases.Model;
 /// The id contains the names of the resource and of the lease's znode, so any instance can find the lease. It is also the secret that
 /// authorizes renewal and release, so it must never appear in logs or in the state of a resource.
 /// </remarks>
-/// <param name="Resource">The leased resource.</param>
 /// <param name="Node">The name of the lease's znode: a letter for the kind, followed by random characters.</param>
 internal sealed record LeaseId(LeaseResource Resource, string Node)
 {

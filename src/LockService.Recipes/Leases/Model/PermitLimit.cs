@@ -3,7 +3,6 @@ using LockService.Store;
 namespace LockService.Recipes.Leases.Model;
 
 /// <summary>The limit of a semaphore.</summary>
-/// <param name="Permits">The number of permits.</param>
 /// <param name="IsSet">
 /// True if the limit was set explicitly and persists. False if it came from an acquire request and lasts only while the semaphore is in
 /// use.

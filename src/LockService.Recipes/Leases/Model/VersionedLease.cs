@@ -2,6 +2,5 @@ namespace LockService.Recipes.Leases.Model;
 
 /// <summary>A lease as it was read from ZooKeeper.</summary>
 /// <param name="Id">The lease's identity.</param>
-/// <param name="Version">The version of its znode.</param>
 /// <param name="Content">Its record and fencing token.</param>
 internal sealed record VersionedLease(LeaseId Id, int Version, RecordWithToken Content);

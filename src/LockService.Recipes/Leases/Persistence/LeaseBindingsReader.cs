@@ -22,7 +22,6 @@ internal sealed class LeaseBindingsReader(IEnumerable<IBindingReader> readers, Z
     /// end them, so keys that do not fit are deleted here, ahead of their leases. That happens only if many leases with many keys are
     /// revoked together, or if bindings were created by bypassing the service.
     /// </summary>
-    /// <exception cref="StoreUnavailableException">The read timed out.</exception>
     /// <exception cref="OutcomeUnknownException">Some keys may have been deleted before the timeout.</exception>
     internal async Task<LeaseBindings[]> ReadAsync(IReadOnlyList<string> leases, Deadline deadline)
     {

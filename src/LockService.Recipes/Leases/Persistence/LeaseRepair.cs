@@ -39,7 +39,6 @@ internal sealed partial class LeaseRepair(
     private const int BatchSize = 100;
 
     /// <summary>Repairs the resource with the given path, if necessary.</summary>
-    /// <exception cref="CoordinationException">ZooKeeper did not respond in time.</exception>
     internal async Task RepairAsync(string path, Deadline deadline)
     {
         bool isDone = false;
@@ -140,8 +139,6 @@ internal sealed partial class LeaseRepair(
     }
 
     /// <param name="Directory">The parent of the document's znode.</param>
-    /// <param name="Document">The stored document.</param>
-    /// <param name="Stat">The document's stat.</param>
     /// <param name="Missing">The children that were missing at that version.</param>
     private sealed record Damage(NodeData Directory, LeaseDocument Document, Stat Stat, List<MissingChild> Missing);
 

@@ -49,12 +49,10 @@ internal sealed class LeaseStore
     ) => (await ChangeAndGrantAsync<bool>(resource, document => (true, decide(document)), deadline, withdrawal: withdrawal)).Change;
 
     /// <summary>Changes a document, and grants the leases that the change has unblocked in the same write.</summary>
-    /// <param name="resource">The resource.</param>
     /// <param name="decide">
     /// Maps the current document to an outcome and the next document, which is the same object if nothing changes. It runs again after
     /// every conflict, and only its last result is written.
     /// </param>
-    /// <param name="deadline">The deadline for the commit.</param>
     /// <param name="record">The idempotency record to create if the document changes, or null.</param>
     /// <param name="endsWrite">
     /// If true, later changes are not batched into the same write. Callers that return the zxid as a version need this, so that the zxid
@@ -65,8 +63,6 @@ internal sealed class LeaseStore
     /// </param>
     /// <param name="withdrawal">Cancels the change while it is still waiting for its write.</param>
     /// <returns>The last decision, which is the one that was committed.</returns>
-    /// <exception cref="StoreUnavailableException">The change was not applied.</exception>
-    /// <exception cref="OutcomeUnknownException">The change may have been applied.</exception>
     internal async Task<(TOutcome Outcome, LeaseChange Change)> ChangeAndGrantAsync<TOutcome>(
         LeaseResource resource,
         Func<LeaseDocument, (TOutcome Outcome, LeaseDocument Next)> decide,

@@ -8,9 +8,7 @@ namespace LockService.Recipes.Leases.Termination;
 internal interface ILeaseTerminator
 {
     /// <summary>Ends a lease, and deletes what is bound to it in the same transaction.</summary>
-    /// <param name="leaseId">The lease.</param>
     /// <param name="removal">The reason and the expected version.</param>
-    /// <param name="deadline">The deadline for the commit.</param>
     /// <param name="record">The idempotency record to create, or null.</param>
     /// <returns>False if the lease has already ended, or if its znode was renewed.</returns>
     Task<bool> EndAsync(LeaseId leaseId, HolderRemoval removal, Deadline deadline, IdempotencyRecord? record = null);

@@ -47,7 +47,6 @@ internal sealed class RevocationDelays(LeaseExpiryTable expiryTable, ZnodeStore 
     }
 
     /// <summary>Describes the write that revokes a lease and starts its delay.</summary>
-    /// <param name="resource">The resource.</param>
     /// <param name="holder">The lease's entry in the current document.</param>
     /// <param name="lease">The lease's record; null if it could not be read.</param>
     /// <param name="earlier">The result for the previous attempt at the write; null for the first.</param>

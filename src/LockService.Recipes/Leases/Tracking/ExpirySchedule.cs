@@ -41,7 +41,6 @@ internal sealed class ExpirySchedule
     }
 
     /// <summary>Removes the due leases, which enter <see cref="TrackingPhase.Reading"/>.</summary>
-    /// <param name="now">The current timestamp.</param>
     /// <param name="maxBatchSize">The maximum number of leases to take from one set.</param>
     /// <param name="dueAt">When a lease is really due. A lease that was renewed since it was scheduled is moved instead of taken.</param>
     /// <returns>One batch for each set that had due leases, the prioritized leases first.</returns>

@@ -85,7 +85,6 @@ internal sealed class LeaseExpiryTable(
         Track(path, node.Stat.Version, new RecordWithToken(record, node.Stat.CreatedZxid), node.Stat.ModifiedAt, isCached: false);
 
     /// <summary>Tracks a znode that was just written. Ignores a znode without a TTL.</summary>
-    /// <param name="path">The znode.</param>
     /// <param name="version">Its version after the write.</param>
     /// <param name="held">Its content, with its fencing token or the zxid of its creation.</param>
     /// <param name="writtenAtMs">Its mtime, or 0.</param>
@@ -316,7 +315,6 @@ internal sealed class LeaseExpiryTable(
     /// <param name="includesLive">
     /// Whether to include the leases whose next renewal is not due yet. Lock delays and adopted times are always included.
     /// </param>
-    /// <param name="maxCount">The maximum number of results.</param>
     internal SavedLeaseTime[] Unrenewed(ExpiryCategory category, bool includesLive, int maxCount)
     {
         PriorityQueue<SavedLeaseTime, (bool, long)> longest = new();

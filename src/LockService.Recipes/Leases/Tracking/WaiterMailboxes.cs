@@ -14,7 +14,6 @@ internal sealed class WaiterMailboxes(CoordinationOptions options)
     internal FairLimiter Limiter { get; } = new(options.MaxWaiters);
 
     /// <summary>Reserves capacity for the current request to wait. Dispose the result to release it.</summary>
-    /// <exception cref="TooManyWaitersException">This instance has reached its limit of waiters.</exception>
     internal LimiterSlot Reserve() =>
         Limiter.TryTake(RequestContext.Current.Client) ?? throw new TooManyWaitersException(options.MaxWaiters);
 

@@ -33,7 +33,6 @@ internal static class WaiterStateMachine
 {
     internal const WaiterState Initial = WaiterState.Joining;
 
-    /// <param name="state">The current state.</param>
     /// <param name="event">The outcome of its operation.</param>
     /// <param name="isRetryable">Whether the request has an idempotency key and the client may still retry it.</param>
     /// <exception cref="UnreachableException">The operation of <paramref name="state"/> cannot produce the event.</exception>

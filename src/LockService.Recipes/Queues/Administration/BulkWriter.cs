@@ -13,7 +13,6 @@ namespace LockService.Recipes.Queues.Administration;
 /// writes check that the record does not exist. Each write is therefore held back until it is known whether another follows.
 /// </remarks>
 /// <param name="deliveries">Commits the writes.</param>
-/// <param name="tree">The queue.</param>
 /// <param name="maxBytes">The limit on the size of a write.</param>
 /// <param name="record">The idempotency record; null for none.</param>
 /// <param name="outcomeOf">Returns the content of the record, given the number of committed transitions.</param>

@@ -4,7 +4,6 @@ using LockService.Recipes.Queues.Storage;
 namespace LockService.Recipes.Queues.Administration;
 
 /// <summary>The messages that one purge or redrive means, and the leased messages that it has met. Not thread-safe.</summary>
-/// <param name="tree">The queue.</param>
 /// <param name="state">The messages' state; null for every state except leased.</param>
 /// <param name="moment">The moment after which changed or new messages are left alone.</param>
 internal sealed class MessageSelection(QueueTree tree, MessageState? state, QueueMoment moment)

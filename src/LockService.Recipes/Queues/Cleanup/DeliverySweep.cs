@@ -59,13 +59,10 @@ internal sealed class DeliverySweep(
     }
 
     /// <summary>Starts tracking the leases and delays of a segment that this instance does not track yet.</summary>
-    /// <param name="tree">The queue.</param>
-    /// <param name="segment">The segment to inspect.</param>
     /// <param name="rereadsTracked">
     /// Whether to also re-read the delays that already have a timer here. Another instance may have shortened such a delay and then
     /// crashed, and this instance's timer would fire too late.
     /// </param>
-    /// <param name="cancellationToken">Cancels the operation.</param>
     private async Task TrackDeliveriesAsync(QueueTree tree, SegmentName segment, bool rereadsTracked, CancellationToken cancellationToken)
     {
         SegmentContent content = await store.ReadAsync(tree, (reader, token) => reader.ReadAsync(segment, token), cancellationToken);

@@ -36,14 +36,12 @@ internal static class DequeueStateMachine
 
     /// <param name="needed">How fresh the window must be for the round's requests.</param>
     /// <param name="defersTurn">Whether to wait for a turn only once a message has been found.</param>
-    /// <param name="now">The current conditions.</param>
     internal static DequeueState Start(WindowFreshness needed, bool defersTurn, DequeueConditions now)
     {
         var state = new DequeueState(DequeueStep.WaitForTurn, needed) { DefersTurn = defersTurn };
         return defersTurn ? Read(state, now) : state;
     }
 
-    /// <param name="state">The current state.</param>
     /// <param name="event">The outcome of its step.</param>
     /// <param name="now">The conditions after that step.</param>
     /// <exception cref="UnreachableException">The step of <paramref name="state"/> cannot produce the event.</exception>

@@ -10,7 +10,6 @@ internal readonly record struct LeasingCost(int Messages, int Operations, int Wr
     internal const int OperationsOfMessage = 3;
 
     /// <summary>The cost of these messages and one more.</summary>
-    /// <param name="tree">The queue.</param>
     /// <param name="message">The further message.</param>
     /// <param name="startsRequest">Whether it is its request's first message, which also pays for the idempotency record.</param>
     internal LeasingCost Plus(QueueTree tree, TakenMessage message, bool startsRequest)

@@ -14,7 +14,6 @@ namespace LockService.Recipes.Queues.Dequeueing;
 /// <param name="tailCache">The queue.</param>
 /// <param name="inbox">Receives the state after every read, or only a signal if the queue does not exist.</param>
 /// <param name="store">Retries the reads.</param>
-/// <param name="background">Runs the loop.</param>
 /// <param name="clock">Times the pauses.</param>
 /// <param name="isWanted">Returns whether the queue must still be watched. No lock is held.</param>
 internal sealed class QueueWatcher(

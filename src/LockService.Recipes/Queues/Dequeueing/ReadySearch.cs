@@ -72,7 +72,9 @@ internal sealed class ReadySearch(QueueReader reader)
         bool listsSegments = Array.Exists(ranges, mustLocate);
         bool mayBeLarge = mayMeetBacklog && ranges.Skip(1).Sum(range => range.Next - range.Bound) > SegmentName.Size;
         SegmentName[] ends = ranges.Length > 1 && (listsSegments || mayBeLarge) ? [.. ranges.SelectMany(range => range.LastSegments)] : [];
-        Task<SegmentName[]> listing = listsSegments ? reader.ListAsync(QueueFolder.Messages, cancellationToken) : Task.FromResult<SegmentName[]>([]);
+        Task<SegmentName[]> listing = listsSegments
+            ? reader.ListAsync(QueueFolder.Messages, cancellationToken)
+            : Task.FromResult<SegmentName[]>([]);
         Task<SegmentSizes> counting = reader.ReadSizesAsync(ends, cancellationToken, QueueReader.FoldersOfFirstDeliveries);
         await Task.WhenAll(listing, counting);
         SegmentSizes sizes = await counting;
@@ -160,7 +162,6 @@ internal sealed class ReadySearch(QueueReader reader)
 }
 
 /// <summary>The message numbers of one priority in which a <see cref="ReadySearch"/> looks for ready messages.</summary>
-/// <param name="Priority">The priority.</param>
 /// <param name="Bound">The number from which to search. The caller already knows all ready messages with lower numbers.</param>
 /// <param name="Next">
 /// The tail's next message number. Later messages are left out. They may have been enqueued after a message with a higher priority that
@@ -185,7 +186,6 @@ internal readonly record struct SearchRange(int Priority, long Bound, long Next)
 }
 
 /// <summary>What a <see cref="ReadySearch"/> has found in one range.</summary>
-/// <param name="Range">The range.</param>
 /// <param name="Ready">The ready messages of the listed segment.</param>
 /// <param name="Bound">The <see cref="SearchRange.Bound"/> of the next search.</param>
 /// <param name="Listed">The segment that was listed; null if the range has no segment with ready messages.</param>

@@ -135,7 +135,6 @@ internal sealed class ReadyWindow(
     /// Returns the next ready messages, by descending priority. They stay in the window until <see cref="Remove"/>. Only expired messages
     /// are dropped, which resets the window if it lacks the next message of their group.
     /// </summary>
-    /// <param name="max">The maximum number of messages.</param>
     /// <param name="retriesFirst">Whether all retries of a priority precede its first deliveries, instead of alternating with them.</param>
     /// <param name="toLoad">What must be loaded before more messages can be found; null if no load is needed.</param>
     internal List<ReadyMessage> Peek(int max, bool retriesFirst, out WindowGap? toLoad)
@@ -758,7 +757,6 @@ internal sealed class ReadyWindow(
 }
 
 /// <summary>The messages that a <see cref="ReadyWindow"/> must load next: the retries or the first deliveries of a priority.</summary>
-/// <param name="Priority">The priority.</param>
 /// <param name="IsInRetries">Whether its retries are missing, rather than its first deliveries.</param>
 /// <param name="Wanted">How many messages the dequeues want in all.</param>
 internal readonly record struct WindowGap(int Priority, bool IsInRetries, int Wanted);

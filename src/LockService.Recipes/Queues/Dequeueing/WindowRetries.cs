@@ -63,16 +63,16 @@ internal sealed class WindowRetries(TtlTimers ttls)
 
         _knownSegments = segments.Length <= MaxKnownSegments ? segments : [];
         ILookup<int, int> counts = segments.ToLookup(segment => segment.Priority, segment => sizes.Of(QueueFolder.Retryable, segment));
-        BacklogPriority = Enumerable.Range(0, MessageName.Priorities).LastOrDefault(priority => counts[priority].Sum() >= ReadySearch.MinBacklog);
+        BacklogPriority = Enumerable
+            .Range(0, MessageName.Priorities)
+            .LastOrDefault(priority => counts[priority].Sum() >= ReadySearch.MinBacklog);
         return [.. segments.Where(segment => sizes.Of(QueueFolder.Retryable, segment) > 0)];
     }
 
     /// <summary>Lists the next segment of each priority that needs it, and then reads the next delivery records of all of them.</summary>
     /// <param name="reader">Reads the queue, or its index.</param>
-    /// <param name="tree">The queue.</param>
     /// <param name="priorities">The priorities, highest first.</param>
     /// <param name="next">The tail's next message number of each priority.</param>
-    /// <param name="cancellationToken">Cancels the operation.</param>
     internal async Task LoadAsync(IRetryReader reader, QueueTree tree, int[] priorities, long[] next, CancellationToken cancellationToken)
     {
         SegmentName[] segments = [.. priorities.Select(priority => this[priority].NextToList(next[priority])).OfType<SegmentName>()];

@@ -15,7 +15,6 @@ namespace LockService.Recipes.Queues.Enqueueing;
 /// again (the ABA problem). So the keys must be read after the tail, and must not be carried over to an attempt with another tail. An
 /// acknowledgement does not write the tail, so a duplicate also checks that its original still exists.
 /// </remarks>
-/// <param name="tree">The queue.</param>
 /// <param name="tail">The queue's tail; null if the queue does not exist.</param>
 /// <param name="capacity">How many more messages fit.</param>
 /// <param name="storedKeys">The existing keys by path. Any other key is assumed to be new; if it is not, the write fails.</param>

@@ -45,7 +45,6 @@ internal sealed class QueueIndex(QueueReader reader, QueueTree tree, TtlTimers t
 
     /// <summary>Reads which groups are blocked, and which segments exist. The queue must already be watched.</summary>
     /// <param name="hasTtl">See <see cref="TailRecord.HasTtl"/>.</param>
-    /// <param name="cancellationToken">Cancels the operation.</param>
     internal async Task LoadAsync(bool hasTtl, CancellationToken cancellationToken)
     {
         Task<List<string>> groups = reader.ListBlockedGroupsAsync(cancellationToken);
@@ -80,7 +79,6 @@ internal sealed class QueueIndex(QueueReader reader, QueueTree tree, TtlTimers t
     /// <summary>Finds the first deliveries that can be leased next, in delivery order and at most one of each group.</summary>
     /// <param name="max">The maximum number of messages, at least 1.</param>
     /// <param name="next">The tail's next message number of each priority. Later messages are left out.</param>
-    /// <param name="cancellationToken">Cancels the operation.</param>
     /// <returns>
     /// Null if segments had to be listed first. The caller then searches again, so that a long backlog need not be read within one deadline.
     /// </returns>

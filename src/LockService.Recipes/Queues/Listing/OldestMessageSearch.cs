@@ -12,8 +12,6 @@ namespace LockService.Recipes.Queues.Listing;
 /// Delayed messages become due out of order, so the search continues up to the first message that was neither delayed nor postponed. If it
 /// reaches its limits before that, the result can be too late, but never too early.
 /// </remarks>
-/// <param name="session">The session.</param>
-/// <param name="reader">The queue's reader.</param>
 /// <param name="survey">The queue's directories.</param>
 /// <param name="savesReads">
 /// Whether to try the first message alone, which usually ends the search but otherwise costs a round trip. That suits a page of queues.

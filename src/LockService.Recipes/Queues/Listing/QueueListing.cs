@@ -27,9 +27,7 @@ internal sealed class QueueListing(
     private const int SweptAtOnce = 16;
 
     /// <summary>Reads one queue after a sync.</summary>
-    /// <param name="name">The queue.</param>
     /// <param name="cached">The incarnation that this instance last saw, which usually saves a round trip; null for none.</param>
-    /// <param name="cancellationToken">Cancels the operation.</param>
     /// <returns>Null if the queue does not exist.</returns>
     internal Task<QueueState?> ReadAsync(string name, QueueTree? cached, CancellationToken cancellationToken) =>
         store.Znodes.InSessionAsync((session, token) => ReadOneAsync(session, name, cached, token), cancellationToken);

@@ -114,7 +114,6 @@ internal sealed class QueueReader(StoreSession session, QueueTree tree, Unreadab
     /// takes one round trip, unless the listings may exceed the limit on a reply.
     /// </summary>
     /// <param name="segments">The segments, each with the next message number of its priority, which bounds its size.</param>
-    /// <param name="cancellationToken">Cancels the operation.</param>
     internal async Task<SegmentContent[]> ListForDequeueAsync((SegmentName Name, long Next)[] segments, CancellationToken cancellationToken)
     {
         if (segments is [var only])

@@ -6,7 +6,6 @@ namespace LockService.Recipes.Queues.Reading;
 /// A message with its delivery record as last read. Dequeues use this type for ready messages; expiry and administrative changes also use
 /// it for messages in other states.
 /// </summary>
-/// <param name="Name">The message.</param>
 /// <param name="Delivery">The delivery record; null if the message has never been leased or delayed.</param>
 internal readonly record struct ReadyMessage(MessageName Name, VersionedDelivery? Delivery)
 {

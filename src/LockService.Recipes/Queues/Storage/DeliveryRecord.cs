@@ -114,8 +114,6 @@ internal sealed record DeliveryRecord : StoredRecord
 
     /// <summary>Creates the record for a message's next lease.</summary>
     /// <param name="before">The previous record; null if there is none.</param>
-    /// <param name="id">The lease id.</param>
-    /// <param name="lease">The duration of the lease.</param>
     /// <param name="owner">The consumer's name; null for none.</param>
     /// <param name="wallMs">The wall clock time in Unix milliseconds.</param>
     internal static DeliveryRecord Leased(DeliveryRecord? before, DeliveryId id, TimeSpan lease, string? owner, long wallMs) =>
@@ -136,7 +134,6 @@ internal sealed record DeliveryRecord : StoredRecord
     /// <summary>
     /// Returns the record after a lease ends without an acknowledgement: ready, delayed or dead.
     /// </summary>
-    /// <param name="settings">The queue's settings.</param>
     /// <param name="how">Why the lease ended.</param>
     /// <param name="reason">The reason that the consumer gave; null for none.</param>
     /// <param name="delay">How long the message stays hidden; null for the queue's backoff, or for no delay after a release.</param>

@@ -7,7 +7,6 @@ namespace LockService.Recipes.Queues.Storage;
 /// The data of a message's znode: a line with the group ID if the message's name says that it has a group, an optional line with the trace
 /// context, and the body. A trace context starts with <c>00-</c>, which no JSON body can.
 /// </summary>
-/// <param name="Body">The body.</param>
 /// <param name="EnqueuedAtMs">When the message was enqueued, by a server's wall clock; for display only.</param>
 /// <param name="GroupId">The message's group; null if it has none.</param>
 /// <param name="Traceparent">The producer's trace context; null if it sent none.</param>

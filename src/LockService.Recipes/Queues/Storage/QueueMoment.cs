@@ -6,7 +6,6 @@ namespace LockService.Recipes.Queues.Storage;
 /// A point in a queue's history, which separates the messages that an operator saw from those that came or changed later. Clients receive
 /// it as an opaque string.
 /// </summary>
-/// <param name="Incarnation">The queue's incarnation.</param>
 /// <param name="Zxid">The latest change of a delivery record that belongs to the moment.</param>
 /// <param name="Next">The <see cref="TailRecord.Next"/> of the moment. A message that is only enqueued has no delivery record.</param>
 internal sealed record QueueMoment(string Incarnation, long Zxid, IReadOnlyList<long> Next)

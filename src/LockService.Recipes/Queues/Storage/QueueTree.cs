@@ -8,7 +8,6 @@ namespace LockService.Recipes.Queues.Storage;
 /// re-created gets a new random incarnation id and therefore new paths, so a delayed write for the old queue cannot change the new queue.
 /// </summary>
 /// <param name="Root">The service's root.</param>
-/// <param name="Name">The queue's name.</param>
 /// <param name="Incarnation">16 random hexadecimal digits.</param>
 internal readonly record struct QueueTree(string Root, string Name, string Incarnation)
 {

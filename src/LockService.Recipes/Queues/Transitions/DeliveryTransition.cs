@@ -5,7 +5,6 @@ using LockService.Store.Commit;
 namespace LockService.Recipes.Queues.Transitions;
 
 /// <summary>A change of one message's state.</summary>
-/// <param name="Name">The message.</param>
 /// <param name="Before">The delivery record before the change; null if the message has never been leased or delayed.</param>
 /// <param name="To">The delivery record after the change; null to delete the message.</param>
 internal readonly record struct DeliveryTransition(MessageName Name, VersionedDelivery? Before, DeliveryRecord? To)

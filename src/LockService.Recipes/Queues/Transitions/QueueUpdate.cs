@@ -11,10 +11,8 @@ internal closed record QueueUpdate
     internal sealed record Enqueued(string Incarnation, IReadOnlyList<MessageName> Ready) : QueueUpdate;
 
     /// <summary>A write by this instance that made messages ready or unblocked their groups.</summary>
-    /// <param name="Incarnation">The queue's incarnation.</param>
     /// <param name="Ready">The messages that became ready.</param>
     /// <param name="Unblocking">The messages that stopped blocking their groups.</param>
-    /// <param name="Zxid">The zxid of the write.</param>
     internal sealed record Returned(string Incarnation, IReadOnlyList<ReadyMessage> Ready, IReadOnlyList<MessageName> Unblocking, long Zxid)
         : QueueUpdate;
 
