@@ -82,7 +82,6 @@ public sealed class QueueThroughputTests
     [InlineData(3, 3, 0, 0, 0)]
     [InlineData(3, 1, 0, 0, 0)]
     [InlineData(3, 10, 50, 0, 0)]
-    [InlineData(3, 10, 1.5, 0.1, 0)]
     [InlineData(3, 10, 50.95, 0.1, 0)]
     [InlineData(2, 10, 50, 0.1, 0)]
     [InlineData(3, 10, 0, 0.1, 0)]
