@@ -11,21 +11,21 @@ internal static class Prerequisites
     internal static string? FindMissing(string command, BenchmarkOptions options)
     {
         IReadOnlyList<string> queueSystems = command is "all" or "queues" ? options.Systems : [];
-        if (queueSystems.Contains(QueuesSection.RabbitMq) && !File.Exists(RabbitMqCluster.Server))
+        if (queueSystems.Contains(QueuesSection.RabbitMq) && !File.Exists($"{RabbitMqCluster.Programs}/rabbitmq-server"))
         {
-            return $"'{command}' compares the service with RabbitMQ, but {RabbitMqCluster.Server} does not exist. Run: apt-get install rabbitmq-server";
+            return MissingPeer(command, "RabbitMQ", $"{RabbitMqCluster.Programs}/rabbitmq-server");
         }
 
-        if (command is "all" or "deployed" or "embedded" or "surge" or "failover" && !IsOnPath("etcd"))
+        if (command is "all" or "deployed" or "embedded" or "surge" or "failover" && !File.Exists(EtcdCluster.Server))
         {
-            return $"'{command}' compares the service with etcd, but no etcd is on the PATH. Install etcd 3.4 or later, and add its directory to the PATH.";
+            return MissingPeer(command, "etcd", EtcdCluster.Server);
         }
 
         bool needsPostgres =
             command is "all" or "deployed" || queueSystems.Any(system => system is QueuesSection.Postgres or QueuesSection.SinglePostgres);
         if (needsPostgres && !Directory.Exists(PostgresServer.Installations))
         {
-            return $"'{command}' compares the service with PostgreSQL, but {PostgresServer.Installations} does not exist. Run: apt-get install postgresql";
+            return MissingPeer(command, "PostgreSQL", PostgresServer.Installations);
         }
 
         bool hasLibraryRows = options.Rows.Count == 0 || Library.All.Any(library => options.Rows.Contains(library.Key));
@@ -45,6 +45,9 @@ internal static class Prerequisites
 
         return null;
     }
+
+    private static string MissingPeer(string command, string peer, string path) =>
+        $"'{command}' compares the service with {peer}, but {path} does not exist. Run: tests/prerequisites.sh --benchmarks";
 
     private static bool IsOnPath(string program) =>
         (Environment.GetEnvironmentVariable("PATH") ?? "")

@@ -4,14 +4,17 @@ using LockService.Testing;
 
 namespace LockService.Benchmarks.Servers;
 
-/// <summary>A cluster of the etcd on the <c>PATH</c>, with the default settings.</summary>
+/// <summary>An etcd cluster on loopback, with the default settings.</summary>
 internal sealed class EtcdCluster : IDisposable
 {
     private readonly List<(WatchedProcess Process, Uri Address)> _members = [];
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(10) };
 
+    /// <summary>Where <c>tests/prerequisites.sh --benchmarks</c> puts the server.</summary>
+    internal static string Server { get; } = Repository.File("artifacts/peers/etcd/etcd");
+
     /// <summary>The name and version for the report.</summary>
-    internal static string Description => $"etcd {WatchedProcess.VersionOf("etcd", "--version")}";
+    internal static string Description => $"etcd {WatchedProcess.VersionOf(Server, "--version")}";
 
     internal IEnumerable<Uri> Addresses => _members.Select(member => member.Address);
 
@@ -23,7 +26,7 @@ internal sealed class EtcdCluster : IDisposable
         {
             string clients = $"http://127.0.0.1:{FreePort.Next()}";
             WatchedProcess process = await WatchedProcess.StartAsync(
-                "etcd",
+                Server,
                 $"--name=member-{i}",
                 "--data-dir=data",
                 $"--listen-client-urls={clients}",

@@ -4,22 +4,19 @@ using RabbitMQ.Client;
 
 namespace LockService.Benchmarks.Servers;
 
-/// <summary>Three nodes from the Debian package <c>rabbitmq-server</c>, on loopback, with the default settings and no plugins.</summary>
+/// <summary>Three RabbitMQ nodes on loopback, with the default settings and no plugins.</summary>
 internal sealed class RabbitMqCluster : IDisposable
 {
     internal const int Nodes = 3;
 
-    /// <summary>The script behind Debian's wrapper, which would switch to the package's user and data directory.</summary>
-    internal const string Server = "/usr/lib/rabbitmq/bin/rabbitmq-server";
-
     /// <summary><c>RUNNING_UNDER_SYSTEMD</c> makes RabbitMQ's script replace itself with the server, so that the watchdog kills the server.</summary>
-    private const string Launcher = $$"""
+    private const string Launcher = """
         printf %s "$1" > rabbitmq.conf
         (umask 077; printf %s "$2" > .erlang.cookie)
         shift 2
         exec env "$@" HOME="$PWD" RUNNING_UNDER_SYSTEMD=true RABBITMQ_LOGS=- RABBITMQ_LOG_BASE="$PWD" RABBITMQ_MNESIA_BASE="$PWD/data" \
           RABBITMQ_CONFIG_FILE="$PWD/rabbitmq.conf" RABBITMQ_CONF_ENV_FILE=/dev/null RABBITMQ_ENABLED_PLUGINS_FILE="$PWD/plugins" \
-          ERL_EPMD_ADDRESS=127.0.0.1 ERL_AFLAGS='-start_epmd false -kernel inet_dist_use_interface {127,0,0,1}' {{Server}}
+          ERL_EPMD_ADDRESS=127.0.0.1 ERL_AFLAGS='-start_epmd false -kernel inet_dist_use_interface {127,0,0,1}' rabbitmq-server
         """;
 
     private readonly List<WatchedProcess> _processes = [];
@@ -27,13 +24,16 @@ internal sealed class RabbitMqCluster : IDisposable
     private readonly int _portMapper = FreePort.Next();
     private readonly string _cookie = Guid.NewGuid().ToString("N");
 
+    /// <summary>Where <c>tests/prerequisites.sh --benchmarks</c> puts the programs of RabbitMQ and Erlang.</summary>
+    internal static string Programs { get; } = Repository.File("artifacts/peers/rabbitmq/bin");
+
     /// <summary>The name and version for the report.</summary>
     internal string Description { get; private set; } = "";
 
     internal static async Task<RabbitMqCluster> StartAsync()
     {
         var cluster = new RabbitMqCluster();
-        cluster._processes.Add(await WatchedProcess.StartAsync("epmd", "-address", "127.0.0.1", "-port", $"{cluster._portMapper}"));
+        cluster._processes.Add(await WatchedProcess.StartAsync($"{Programs}/epmd", "-address", "127.0.0.1", "-port", $"{cluster._portMapper}"));
 
         // Nodes that start at the same time can form separate clusters.
         for (int node = 0; node < Nodes; node++)
@@ -60,7 +60,7 @@ internal sealed class RabbitMqCluster : IDisposable
             .. Enumerable.Range(0, node + 1).Select(peer => $"cluster_formation.classic_config.nodes.{peer + 1} = {NameOf(peer)}"),
             "",
         ];
-        string[] variables = [$"RABBITMQ_NODENAME={NameOf(node)}", $"RABBITMQ_DIST_PORT={FreePort.Next()}", $"ERL_EPMD_PORT={_portMapper}"];
+        string[] variables = [$"PATH={Programs}:{Environment.GetEnvironmentVariable("PATH")}", $"RABBITMQ_NODENAME={NameOf(node)}", $"RABBITMQ_DIST_PORT={FreePort.Next()}", $"ERL_EPMD_PORT={_portMapper}"];
         WatchedProcess process = await WatchedProcess.StartAsync([
             "sh",
             "-c",
