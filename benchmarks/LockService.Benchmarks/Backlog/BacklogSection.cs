@@ -27,7 +27,7 @@ internal sealed class BacklogSection(BenchmarkOptions options)
                 await using ZooKeeperEnsemble ensemble = await Ensembles.StartAsync(Ensembles.LargeHeapGiB);
                 await using Instances instances = await Instances.StartAsync(ensemble, executable, count: 2);
                 await using var callers = new Callers(instances.Addresses, row.IsRouted);
-                servers = await ensemble.DescribeAsync();
+                servers = $"{await ensemble.DescribeAsync()}, {Instances.Description}";
                 lines.Add([
                     build,
                     row.Title,

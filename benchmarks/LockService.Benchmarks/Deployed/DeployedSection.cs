@@ -45,7 +45,7 @@ internal sealed class DeployedSection(BenchmarkOptions options)
             await Console.Error.WriteLineAsync("ZooKeeper changed its leader, so the links led to a follower. Run this section again.");
         }
 
-        string servers = $"{await ensemble.DescribeAsync()}, {EtcdCluster.Description}";
+        string servers = $"{await ensemble.DescribeAsync()}, {ServiceDeployment.Description}, {EtcdCluster.Description}";
         Report.Write(options, "deployed", servers, latency, throughput, roundTrips);
         if (options.Readme is { } readme)
         {

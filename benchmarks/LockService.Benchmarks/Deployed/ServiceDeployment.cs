@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
+using LockService.Benchmarks.Reporting;
 using LockService.Benchmarks.Servers;
 using LockService.Testing;
 
@@ -9,9 +10,24 @@ namespace LockService.Benchmarks.Deployed;
 /// <summary>One instance of the service in each zone. A client is next to the instance that it calls.</summary>
 internal sealed class ServiceDeployment(string name, int? leaderPort) : Deployment(name, leaderPort)
 {
+    private static readonly string[] s_settings =
+    [
+        Ensembles.LargeHeapSetting,
+        // Otherwise an instance rejects the requests that HAProxy forwards.
+        "--LockService:Anonymous=true",
+        // Otherwise an instance learns the servers' own addresses, and may leave its delayed link for a direct one.
+        "--LockService:ZooKeeperFollowReconfiguration=false",
+    ];
+
     private readonly List<ServiceProcess> _instances = [];
     private readonly HttpClient _http = new();
     private DirectoryInfo? _embeddedData;
+
+    /// <summary>The name and settings of instances on ZooKeeper, for the report.</summary>
+    internal static string Description => Report.DescribeService(s_settings);
+
+    /// <summary>The name and settings of an instance with the embedded store, for the report.</summary>
+    internal static string EmbeddedDescription => Report.DescribeService([], "the embedded store");
 
     /// <summary>Whether requests have idempotency keys, as those of the client libraries do.</summary>
     internal bool SendsKeys { get; set; } = true;
@@ -26,15 +42,7 @@ internal sealed class ServiceDeployment(string name, int? leaderPort) : Deployme
     /// <param name="ports">For each instance, the port at which it reaches ZooKeeper.</param>
     internal async Task StartAsync(string executable, string root, IEnumerable<int> ports)
     {
-        string[] settings =
-        [
-            $"--LockService:Root={root}",
-            Ensembles.LargeHeapSetting,
-            // Otherwise an instance rejects the requests that HAProxy forwards.
-            "--LockService:Anonymous=true",
-            // Otherwise an instance learns the servers' own addresses, and may leave its delayed link for a direct one.
-            "--LockService:ZooKeeperFollowReconfiguration=false",
-        ];
+        string[] settings = [$"--LockService:Root={root}", .. s_settings];
         foreach (int port in ports)
         {
             _instances.Add(await ServiceProcess.StartAsync(executable, $"127.0.0.1:{port}", settings));

@@ -58,7 +58,7 @@ internal sealed class EmbeddedSection(BenchmarkOptions options)
         Report.Write(
             options,
             "embedded",
-            EtcdCluster.Description,
+            $"{ServiceDeployment.EmbeddedDescription}, {EtcdCluster.Description}",
             latency.Without(Comparison.RoundTripsColumn),
             throughput.Without(Comparison.RoundTripsColumn)
         );

@@ -1,11 +1,23 @@
+using LockService.Benchmarks.Reporting;
 using LockService.Testing;
 
 namespace LockService.Benchmarks.Failover;
 
-/// <summary>Two instances with default settings, each connected to its own ZooKeeper follower through links that can fail.</summary>
+/// <summary>Two instances with the default timeouts, each connected to its own ZooKeeper follower through links that can fail.</summary>
 internal sealed class FailoverCluster(ZooKeeperEnsemble ensemble) : IAsyncDisposable
 {
+    private static readonly string[] s_settings =
+    [
+        // Otherwise an instance rejects the requests that a proxy forwards.
+        "--LockService:Anonymous=true",
+        // Otherwise an instance would learn the servers' real addresses, and bypass the links.
+        "--LockService:ZooKeeperFollowReconfiguration=false",
+    ];
+
     private readonly List<(ServiceProcess Process, Dictionary<ZooKeeperServer, Link> Links)> _instances = [];
+
+    /// <summary>The name and settings for the report.</summary>
+    internal static string Description => Report.DescribeService(s_settings);
 
     /// <summary>The instance that a fault hits.</summary>
     internal ServiceProcess Victim => _instances[0].Process;
@@ -28,11 +40,8 @@ internal sealed class FailoverCluster(ZooKeeperEnsemble ensemble) : IAsyncDispos
         {
             Dictionary<ZooKeeperServer, Link> links = ensemble.Servers.ToDictionary(server => server, server => new Link(server.Port));
             string servers = string.Join(',', links.Values.Select(link => $"127.0.0.1:{link.Port}"));
-
-            // Otherwise the instance would learn the servers' real addresses, and bypass the links.
-            const string setting = "--LockService:ZooKeeperFollowReconfiguration=false";
             _instances.Add(
-                (await ServiceProcess.StartAsync(ServiceProcess.Executable, servers, setting, "--LockService:Anonymous=true"), links)
+                (await ServiceProcess.StartAsync(ServiceProcess.Executable, servers, s_settings), links)
             );
         }
     }

@@ -41,7 +41,7 @@ internal sealed class FailoverSection(BenchmarkOptions options)
     internal async Task RunAsync()
     {
         await using ZooKeeperEnsemble ensemble = await Ensembles.StartAsync(heapGiB: 1);
-        string servers = $"{await ensemble.DescribeAsync()}, {EtcdCluster.Description}";
+        string servers = $"{await ensemble.DescribeAsync()}, {FailoverCluster.Description}, {EtcdCluster.Description}";
         await using var cluster = new FailoverCluster(ensemble);
         await cluster.StartAsync();
         await using var peer = new LockServiceClient(

@@ -34,7 +34,7 @@ internal sealed class HoldersSection(BenchmarkOptions options)
         }
 
         Table[] tables = [.. lines.GroupBy(line => line.Head, line => line.Cells, (head, cells) => new Table(head, [.. cells]))];
-        Report.Write(options, "holders", await ensemble.DescribeAsync(), tables);
+        Report.Write(options, "holders", $"{await ensemble.DescribeAsync()}, {ServiceDeployment.Description}", tables);
     }
 
     private static async Task<string[]> MeasureAsync(

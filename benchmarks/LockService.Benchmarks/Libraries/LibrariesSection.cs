@@ -36,7 +36,8 @@ internal sealed class LibrariesSection(BenchmarkOptions options, TimeSpan warmUp
                 await CyclesPerSecondAsync(new("", callers => driver.CycleAsync("warm-{i}", callers)), Contenders, warmUp / rows.Count);
             }
 
-            Report.Write(options, "libraries", await ensemble.DescribeAsync(), await MeasureAsync(service, rows));
+            string servers = $"{await ensemble.DescribeAsync()}, {ServiceDeployment.Description}";
+            Report.Write(options, "libraries", servers, await MeasureAsync(service, rows));
         }
         finally
         {

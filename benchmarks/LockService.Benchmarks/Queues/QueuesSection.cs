@@ -24,7 +24,7 @@ internal sealed class QueuesSection(BenchmarkOptions options)
     private readonly List<QueueSystem> _systems = [];
     private readonly List<QueueSystem> _onZooKeeper = [];
 
-    /// <summary>The names and versions of the servers.</summary>
+    /// <summary>The names, versions and settings of the servers.</summary>
     private readonly SortedSet<string> _servers = [];
     private ZooKeeperEnsemble? _ensemble;
 
@@ -83,7 +83,7 @@ internal sealed class QueuesSection(BenchmarkOptions options)
                     await AddService($"{build}, embedded").Service.StartEmbeddedAsync(executable);
                 }
 
-                _servers.Add("the embedded store");
+                _servers.Add(ServiceDeployment.EmbeddedDescription);
                 break;
         }
     }
@@ -91,7 +91,7 @@ internal sealed class QueuesSection(BenchmarkOptions options)
     private async Task StartOnZooKeeperAsync(string title, int instances)
     {
         _ensemble ??= await Ensembles.StartAsync(Ensembles.LargeHeapGiB);
-        _servers.Add(await _ensemble.DescribeAsync());
+        _servers.Add($"{await _ensemble.DescribeAsync()}, {ServiceDeployment.Description}");
         int[] ports = [.. Enumerable.Repeat((await _ensemble.LeaderAsync()).Port, instances)];
         foreach ((string build, string executable) in options.Builds)
         {

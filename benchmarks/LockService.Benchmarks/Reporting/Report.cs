@@ -1,3 +1,5 @@
+using LockService.Testing;
+
 namespace LockService.Benchmarks.Reporting;
 
 /// <summary>Prints a section's results as Markdown, and writes them into the benchmark page.</summary>
@@ -9,9 +11,28 @@ internal static class Report
     /// <summary>The name in tables of the build that <c>--against</c> names. The page describes one build, so it omits this one.</summary>
     internal const string OtherBuild = "Other build";
 
+    /// <summary>Describes the instances of the build under test, for the line below a table.</summary>
+    /// <param name="settings">Their command-line arguments, other than addresses and paths.</param>
+    /// <param name="name">What the line calls them.</param>
+    internal static string DescribeService(IReadOnlyList<string> settings, string name = ThisBuild)
+    {
+        List<string> differences = [.. settings.Select(setting => $"`{setting["--LockService:".Length..]}`")];
+        if (differences.Count == 0)
+        {
+            differences.Add("the default settings");
+        }
+
+        if (!ServiceProcess.IsNative(ServiceProcess.Executable))
+        {
+            differences.Add("not the native executable");
+        }
+
+        return $"{name} ({string.Join(", ", differences)})";
+    }
+
     /// <param name="options">The command-line options.</param>
     /// <param name="section">The command, which is also the name in the page's markers.</param>
-    /// <param name="servers">The names and versions of the servers.</param>
+    /// <param name="servers">The names and versions of the servers, and their settings that differ from the shipped ones.</param>
     /// <param name="tables">The results.</param>
     internal static void Write(BenchmarkOptions options, string section, string servers, params Table[] tables)
     {

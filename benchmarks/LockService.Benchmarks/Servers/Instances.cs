@@ -1,4 +1,5 @@
 using System.Globalization;
+using LockService.Benchmarks.Reporting;
 using LockService.Testing;
 
 namespace LockService.Benchmarks.Servers;
@@ -9,6 +10,11 @@ internal sealed class Instances(ServiceProcess[] processes) : IAsyncDisposable
     /// <summary><c>/proc</c> reports CPU time in USER_HZ ticks, which are 10 ms regardless of the kernel's timer frequency.</summary>
     private const double TicksPerSecond = 100;
 
+    private static readonly string[] s_settings = [Ensembles.LargeHeapSetting];
+
+    /// <summary>The name and settings for the report.</summary>
+    internal static string Description => Report.DescribeService(s_settings);
+
     internal IReadOnlyList<Uri> Addresses { get; } = [.. processes.Select(process => process.Address)];
 
     /// <summary>Starts the instances at the same time, and waits until all are ready.</summary>
@@ -18,7 +24,7 @@ internal sealed class Instances(ServiceProcess[] processes) : IAsyncDisposable
     /// <param name="wrapper">A command that replaces itself with the executable, or nothing.</param>
     internal static async Task<Instances> StartAsync(ZooKeeperEnsemble ensemble, string executable, int count, params string[] wrapper)
     {
-        string[] settings = [$"--LockService:Root=/run-{Random.Shared.Next():x8}", Ensembles.LargeHeapSetting];
+        string[] settings = [$"--LockService:Root=/run-{Random.Shared.Next():x8}", .. s_settings];
         ServiceProcess[] processes = await Task.WhenAll(
             Enumerable.Range(0, count).Select(_ => ServiceProcess.StartAsync(executable, ensemble.ConnectString, wrapper, settings))
         );

@@ -43,7 +43,7 @@ internal sealed class StartupSection(BenchmarkOptions options, ZooKeeperEnsemble
 
         Table start = Tabulate("Two new instances", builds, build => build.Start);
         Table throttled = Tabulate("One new instance with a quarter of a CPU", builds, build => build.Throttled);
-        Report.Write(options, "startup", await ensemble.DescribeAsync(), start, throttled);
+        Report.Write(options, "startup", $"{await ensemble.DescribeAsync()}, {Instances.Description}", start, throttled);
     }
 
     /// <summary>Gives each build a column. A row that was measured in several rounds shows the figure of each.</summary>

@@ -9,7 +9,7 @@ internal abstract class Cluster : IAsyncDisposable
     /// <summary>The addresses to which clients connect.</summary>
     internal abstract IReadOnlyList<Uri> Addresses { get; }
 
-    /// <summary>The name and version of the replicated server, for the report.</summary>
+    /// <summary>The names, versions and settings of the servers, for the report.</summary>
     internal abstract Task<string> DescribeAsync();
 
     /// <summary>Creates clients that each acquire and release a lock of their own without a pause.</summary>

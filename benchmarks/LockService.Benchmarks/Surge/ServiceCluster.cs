@@ -16,7 +16,7 @@ internal sealed class ServiceCluster(ZooKeeperEnsemble ensemble, Instances insta
         return new ServiceCluster(ensemble, await Instances.StartAsync(ensemble, executable, count: 2));
     }
 
-    internal override Task<string> DescribeAsync() => ensemble.DescribeAsync();
+    internal override async Task<string> DescribeAsync() => $"{await ensemble.DescribeAsync()}, {Instances.Description}";
 
     internal override Task<Conversation[]> LockCyclesAsync(int clients) => Task.FromResult(LockCycle.OnOwnLocks(clients));
 
