@@ -9,7 +9,7 @@ namespace LockService.Benchmarks.Failover;
 /// <param name="clock">Injects the fault.</param>
 internal sealed class FailoverClients(Uri[] urls, LockServiceClient peer, FaultClock clock)
 {
-    /// <summary>Enough for routing and load balancing to put some clients of each role at the failing instance.</summary>
+    /// <summary>Usually enough to put a client of each role at the failing instance. <see cref="InstanceTraffic"/> checks that.</summary>
     private const int ClientsPerRole = 8;
 
     /// <summary>Returns the table's cells for the standby, the consumer, the watch, the writer and the holder.</summary>

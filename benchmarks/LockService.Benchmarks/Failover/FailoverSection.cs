@@ -9,6 +9,8 @@ namespace LockService.Benchmarks.Failover;
 /// <summary>Measures how long clients are stopped while one part is frozen, slow or cut off, with the shipped configurations.</summary>
 internal sealed class FailoverSection(BenchmarkOptions options)
 {
+    private const int MaxAttempts = 5;
+
     private static readonly Row[] s_rows =
     [
         new("isolated", "An instance is cut off from ZooKeeper", Fault.Isolated),
@@ -70,7 +72,24 @@ internal sealed class FailoverSection(BenchmarkOptions options)
         Report.Write(options, "failover", servers, new Table(head, lines));
     }
 
+    /// <summary>Repeats a trial until the fault has hit a client of every role.</summary>
     private static async Task<string[]> MeasureAsync(Row row, FailoverCluster cluster, LockServiceClient peer)
+    {
+        for (int attempt = 1; attempt <= MaxAttempts; attempt++)
+        {
+            if (await TryMeasureAsync(row, cluster, peer) is { } cells)
+            {
+                return cells;
+            }
+
+            await cluster.ResetAsync();
+        }
+
+        throw new InvalidOperationException($"{row.Title}: in each of {MaxAttempts} trials, a role had no client at the failing instance.");
+    }
+
+    /// <returns>The cells; null if a role had no client at the failing instance.</returns>
+    private static async Task<string[]?> TryMeasureAsync(Row row, FailoverCluster cluster, LockServiceClient peer)
     {
         using var network = new Link(cluster.Victim.Address.Port);
         int victimPort = row.Fault == Fault.PowerLoss ? network.Port : cluster.Victim.Address.Port;
@@ -85,9 +104,21 @@ internal sealed class FailoverSection(BenchmarkOptions options)
             // The instance must survive the failure of a server without help from its clients.
             _ => [cluster.Victim.Address],
         };
-        using var clock = new FaultClock(() => InjectAsync(row.Fault, cluster, network));
+        InstanceTraffic atStart = await InstanceTraffic.ReadAsync(cluster.Victim);
+        InstanceTraffic atFault = atStart;
+        using var clock = new FaultClock(
+            fault: () => InjectAsync(row.Fault, cluster, network),
+            beforeFault: async () => atFault = await InstanceTraffic.ReadAsync(cluster.Victim)
+        );
         Task<string> failures = row.Fault == Fault.FrozenLeader ? CountFailuresAsync(cluster, clock) : Task.FromResult("");
-        return [.. await new FailoverClients(urls, peer, clock).MeasureAsync(), await failures];
+        string[] cells = [.. await new FailoverClients(urls, peer, clock).MeasureAsync(), await failures];
+        if (!atFault.HasEveryRole(atStart))
+        {
+            await Console.Error.WriteLineAsync($"{row.Title}: discarding a trial, because the failing instance went from {atStart} to {atFault}.");
+            return null;
+        }
+
+        return cells;
     }
 
     /// <summary>The client library hides a failed request by retrying it, so these writers, four at each instance, use plain HTTP.</summary>

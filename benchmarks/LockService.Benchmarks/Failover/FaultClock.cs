@@ -10,7 +10,8 @@ internal sealed class FaultClock : IDisposable
     private long _struck = long.MaxValue;
 
     /// <param name="fault">Injects the fault, which must last until the trial is over.</param>
-    internal FaultClock(Func<Task> fault) => Struck = StrikeAsync(fault);
+    /// <param name="beforeFault">Runs just before the fault, and is not timed.</param>
+    internal FaultClock(Func<Task> fault, Func<Task>? beforeFault = null) => Struck = StrikeAsync(fault, beforeFault);
 
     /// <summary>Completes when the fault has been injected.</summary>
     internal Task Struck { get; }
@@ -39,9 +40,14 @@ internal sealed class FaultClock : IDisposable
 
     public void Dispose() => _limit.Dispose();
 
-    private async Task StrikeAsync(Func<Task> fault)
+    private async Task StrikeAsync(Func<Task> fault, Func<Task>? beforeFault)
     {
         await Task.Delay(s_beforeFault, TimeProvider.System);
+        if (beforeFault is not null)
+        {
+            await beforeFault();
+        }
+
         Volatile.Write(ref _struck, TimeProvider.System.GetTimestamp());
         _limit.CancelAfter(TimeSpan.FromMinutes(1));
         await fault();
