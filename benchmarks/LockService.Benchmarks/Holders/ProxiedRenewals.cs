@@ -26,12 +26,14 @@ internal sealed class ProxiedRenewals(ServiceDeployment service, ZooKeeperServer
     private readonly ConcurrentQueue<double> _renewalsMs = new();
     private int _lost;
 
+    /// <summary>The load nearly fills two cores, so these figures are useful only beside those of <c>--against</c>.</summary>
+    internal static string[] DurationColumns { get; } = ["Median renewal (ms)", "Another client's increment (ms)"];
+
     internal static string[] Head { get; } =
     [
         "Behind HAProxy",
         "Renewals a second",
-        "Median renewal (ms)",
-        "Another client's increment (ms)",
+        .. DurationColumns,
         "ZooKeeper requests for each renewal",
         $"Leases lost, of {Leases:N0}",
     ];

@@ -3,6 +3,9 @@ namespace LockService.Benchmarks.Reporting;
 /// <summary>A table of results. The first column describes the rows, and the others hold figures.</summary>
 internal sealed record Table(string[] Head, IReadOnlyList<string[]> Rows)
 {
+    /// <summary>The titles of columns that vary severalfold between runs. They are printed, but left out of the page.</summary>
+    internal IReadOnlyList<string> NoisyColumns { get; init; } = [];
+
     /// <summary>Formats a figure with a precision that suits its size.</summary>
     internal static string Number(double value) =>
         value switch
@@ -19,6 +22,9 @@ internal sealed record Table(string[] Head, IReadOnlyList<string[]> Rows)
 
         return new Table(Keep(Head), [.. Rows.Where(row => !row[0].StartsWith(name, StringComparison.Ordinal)).Select(Keep)]);
     }
+
+    /// <summary>Removes the other build's figures and the <see cref="NoisyColumns"/>.</summary>
+    internal Table ForPage() => NoisyColumns.Aggregate(Without(Report.OtherBuild), (table, column) => table.Without(column));
 
     internal string ToMarkdown()
     {
