@@ -47,6 +47,11 @@ prints mkdocs-material==9.7.6 installs --deploy
 echo mkdocs-material==9.7.7 > deploy/site/requirements.txt
 prints mkdocs-material==9.7.7 installs --deploy
 
+fails_with 'Could not download etcd' installs --benchmarks
+stand_in artifacts/peers/etcd/etcd true
+[[ $(installs --benchmarks) == 'rabbitmq-server>=4' ]]
+[[ $(installs --benchmarks) == '' ]]
+
 stand_in bin/dotnet "echo '11.0.999 [/sdk]'"
 fails_with "needs the .NET SDK $(jq -r .sdk.version global.json)" installs --long
 stand_in bin/dotnet "echo '$(jq -r .sdk.version global.json) [/sdk]'"
