@@ -5,6 +5,7 @@ using LockService.Testing;
 namespace LockService.Benchmarks.Backlog;
 
 /// <summary>Measures how soon the rate of lock cycles recovers from an outage of ZooKeeper, while thousands of calls wait for the same locks.</summary>
+/// <remarks>The load saturates two cores, and the rates vary severalfold between runs. So the table is not part of the page.</remarks>
 internal sealed class BacklogSection(BenchmarkOptions options)
 {
     private const int ManyCallers = 7_500;
@@ -48,7 +49,7 @@ internal sealed class BacklogSection(BenchmarkOptions options)
             "Failed calls",
             "Rejections by limit",
         ];
-        Report.Write(options, "backlog", servers, new Table(head, lines));
+        Report.Write(options with { Page = null }, "backlog", servers, new Table(head, lines));
     }
 
     private async Task<string[]> MeasureAsync(ZooKeeperEnsemble ensemble, Callers callers)
