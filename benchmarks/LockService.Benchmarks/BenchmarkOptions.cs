@@ -22,7 +22,7 @@ internal sealed record BenchmarkOptions
           queues      Producers, consumers and the time to delivery of one queue, beside RabbitMQ and PostgreSQL
           startup     The time from start to full speed, CPU and memory use, and an instance with a quarter of a CPU. Needs root
           surge       Whether holders keep their leases when 8,000 clients arrive at new instances, beside etcd
-          backlog     How soon the rate of 7,500 callers on 1,000 locks recovers from an outage of ZooKeeper
+          backlog     How soon the rate of 7,500 callers on 1,000 locks recovers from an outage of ZooKeeper. Not in all, nor in --page
           failover    How long clients are stopped while an instance or a server is frozen, slow or cut off, beside etcd
           zookeeper   This project's ZooKeeper client beside ZooKeeperNetEx, with one caller and with 64
 

@@ -77,7 +77,6 @@ static async Task RunAllAsync(BenchmarkOptions options)
     await new EmbeddedSection(options).RunAsync();
     await new QueuesSection(options).RunAsync();
     await new SurgeSection(options).RunAsync();
-    await new BacklogSection(options).RunAsync();
     await new FailoverSection(options).RunAsync();
 }
 
