@@ -7,9 +7,12 @@ using LockService.Testing;
 namespace LockService.Benchmarks.Startup;
 
 /// <summary>
-/// Measures how soon new instances reach full speed on a warm ensemble, how much CPU time and memory they use, and how one copes with a
-/// low CPU limit. The builds alternate in every round.
+/// Measures how soon new instances reach full speed, how much CPU time and memory they use, and how one copes with a low CPU limit.
 /// </summary>
+/// <remarks>
+/// ZooKeeper's JIT compilers are busy for over a minute, and again when instances start. On two cores they then take about as much CPU
+/// time as the instances, so a rate depends on when it is measured. New instances therefore alternate with warm ones on the same ensemble.
+/// </remarks>
 internal sealed class StartupSection(BenchmarkOptions options, ZooKeeperEnsemble ensemble)
 {
     private const int Clients = 64;
@@ -20,19 +23,15 @@ internal sealed class StartupSection(BenchmarkOptions options, ZooKeeperEnsemble
 
     private readonly TimeSpan _loadTime = options.LoadTime ?? TimeSpan.FromMinutes(1);
 
-    /// <summary>The length of the measurements at full speed and at rest: 10 s by default.</summary>
+    /// <summary>The length of the measurements of CPU time: 10 s by default.</summary>
     private TimeSpan Window => _loadTime / 6;
 
     internal async Task RunAsync(TimeSpan warmUp)
     {
         Build[] builds = [.. options.Builds.Select(build => new Build(build.Name, build.Executable))];
-        await WarmUpAsync(warmUp);
-        for (int round = 1; round <= options.Rounds; round++)
+        foreach (Build build in builds)
         {
-            foreach (Build build in builds)
-            {
-                await MeasureRoundAsync(build, isLast: round == options.Rounds);
-            }
+            await MeasureStartsAsync(build, warmUp / builds.Length);
         }
 
         await Task.WhenAll(builds.Select(MeasureIdleAsync));
@@ -59,11 +58,19 @@ internal sealed class StartupSection(BenchmarkOptions options, ZooKeeperEnsemble
         );
     }
 
+    /// <summary>Each crowd has new locks, because the previous crowd has left some of its locks held.</summary>
     private static Crowd NewCrowd(Instances instances, int clients)
     {
+        string prefix = $"{Random.Shared.Next():x8}";
         var crowd = new Crowd(instances.Addresses);
-        crowd.Add(LockCycle.OnOwnLocks(clients));
+        crowd.Add(Enumerable.Range(0, clients).Select(client => new LockCycle($"{prefix}-{client}")));
         return crowd;
+    }
+
+    private static async Task<CrowdFigures> RunCrowdAsync(Instances instances, TimeSpan duration)
+    {
+        using Crowd crowd = NewCrowd(instances, Clients);
+        return await crowd.RunAsync(duration);
     }
 
     private static string Rate(CrowdFigures figures)
@@ -72,35 +79,30 @@ internal sealed class StartupSection(BenchmarkOptions options, ZooKeeperEnsemble
         return Table.Number(figures.PerSecond) + (failed > 0 ? $" ({failed:N0} failed)" : "");
     }
 
-    private async Task WarmUpAsync(TimeSpan duration)
+    private async Task MeasureStartsAsync(Build build, TimeSpan warmUp)
     {
-        await using Instances instances = await Instances.StartAsync(ensemble, ServiceProcess.Executable, count: 2);
-        using Crowd crowd = NewCrowd(instances, Clients);
-        await crowd.RunAsync(duration);
+        await using Instances warm = await Instances.StartAsync(ensemble, build.Executable, count: 2);
+        await RunCrowdAsync(warm, warmUp + _loadTime);
+        for (int round = 0; round < options.Rounds; round++)
+        {
+            await MeasureNewInstancesAsync(build);
+            build.Start.Add(new("The same for two warm instances, right afterwards", Rate(await RunCrowdAsync(warm, s_firstSeconds))));
+        }
+
+        TimeSpan cpuBefore = warm.CpuTime();
+        CrowdFigures fullSpeed = await RunCrowdAsync(warm, Window);
+        TimeSpan cpu = warm.CpuTime() - cpuBefore;
+        build.Start.Add(new("CPU time of an instance per lock cycle (ms)", Table.Number(cpu.TotalMilliseconds / fullSpeed.Cycles)));
+        build.Start.Add(new("Resident memory of an instance under load (MiB)", Table.Number(warm.ResidentMiB())));
     }
 
-    /// <summary>Only the last round continues to full speed, because that takes a minute.</summary>
-    private async Task MeasureRoundAsync(Build build, bool isLast)
+    private async Task MeasureNewInstancesAsync(Build build)
     {
         long start = TimeProvider.System.GetTimestamp();
         await using Instances instances = await Instances.StartAsync(ensemble, build.Executable, count: 2);
         build.Start.Add(new("Time until both are ready (s)", $"{TimeProvider.System.GetElapsedTime(start).TotalSeconds:0.0}"));
-        using Crowd crowd = NewCrowd(instances, Clients);
-        build.Start.Add(
-            new($"Lock cycles per second in the first {s_firstSeconds.TotalSeconds} s", Rate(await crowd.RunAsync(s_firstSeconds)))
-        );
-        if (!isLast)
-        {
-            return;
-        }
-
-        await crowd.RunAsync(_loadTime - s_firstSeconds);
-        TimeSpan cpuBefore = instances.CpuTime();
-        CrowdFigures fullSpeed = await crowd.RunAsync(Window);
-        TimeSpan cpu = instances.CpuTime() - cpuBefore;
-        build.Start.Add(new($"The same after {_loadTime.TotalSeconds} s", Rate(fullSpeed)));
-        build.Start.Add(new("CPU time of an instance per lock cycle (ms)", Table.Number(cpu.TotalMilliseconds / fullSpeed.Cycles)));
-        build.Start.Add(new("Resident memory of an instance under load (MiB)", Table.Number(instances.ResidentMiB())));
+        CrowdFigures first = await RunCrowdAsync(instances, s_firstSeconds);
+        build.Start.Add(new($"Lock cycles per second in the first {s_firstSeconds.TotalSeconds} s", Rate(first)));
     }
 
     private async Task MeasureIdleAsync(Build build)
