@@ -40,9 +40,7 @@ internal sealed class FailoverCluster(ZooKeeperEnsemble ensemble) : IAsyncDispos
         {
             Dictionary<ZooKeeperServer, Link> links = ensemble.Servers.ToDictionary(server => server, server => new Link(server.Port));
             string servers = string.Join(',', links.Values.Select(link => $"127.0.0.1:{link.Port}"));
-            _instances.Add(
-                (await ServiceProcess.StartAsync(ServiceProcess.Executable, servers, s_settings), links)
-            );
+            _instances.Add((await ServiceProcess.StartAsync(ServiceProcess.Executable, servers, s_settings), links));
         }
     }
 

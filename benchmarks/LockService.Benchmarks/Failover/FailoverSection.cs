@@ -114,7 +114,9 @@ internal sealed class FailoverSection(BenchmarkOptions options)
         string[] cells = [.. await new FailoverClients(urls, peer, clock).MeasureAsync(), await failures];
         if (!atFault.HasEveryRole(atStart))
         {
-            await Console.Error.WriteLineAsync($"{row.Title}: discarding a trial, because the failing instance went from {atStart} to {atFault}.");
+            await Console.Error.WriteLineAsync(
+                $"{row.Title}: discarding a trial, because the failing instance went from {atStart} to {atFault}."
+            );
             return null;
         }
 

@@ -33,7 +33,14 @@ internal sealed class HoldersSection(BenchmarkOptions options)
             }
         }
 
-        Table[] tables = [.. lines.GroupBy(line => line.Head, line => line.Cells, (head, cells) => new Table(head, [.. cells]) { NoisyColumns = ProxiedRenewals.DurationColumns })];
+        Table[] tables =
+        [
+            .. lines.GroupBy(
+                line => line.Head,
+                line => line.Cells,
+                (head, cells) => new Table(head, [.. cells]) { NoisyColumns = ProxiedRenewals.DurationColumns }
+            ),
+        ];
         Report.Write(options, "holders", $"{await ensemble.DescribeAsync()}, {ServiceDeployment.Description}", tables);
     }
 

@@ -30,13 +30,7 @@ internal sealed class ProxiedRenewals(ServiceDeployment service, ZooKeeperServer
     internal static string[] DurationColumns { get; } = ["Median renewal (ms)", "Another client's increment (ms)"];
 
     internal static string[] Head { get; } =
-    [
-        "Behind HAProxy",
-        "Renewals a second",
-        .. DurationColumns,
-        "ZooKeeper requests for each renewal",
-        $"Leases lost, of {Leases:N0}",
-    ];
+    ["Behind HAProxy", "Renewals a second", .. DurationColumns, "ZooKeeper requests for each renewal", $"Leases lost, of {Leases:N0}"];
 
     internal async Task<string[]> MeasureAsync(TimeSpan duration)
     {

@@ -33,7 +33,9 @@ internal sealed class RabbitMqCluster : IDisposable
     internal static async Task<RabbitMqCluster> StartAsync()
     {
         var cluster = new RabbitMqCluster();
-        cluster._processes.Add(await WatchedProcess.StartAsync($"{Programs}/epmd", "-address", "127.0.0.1", "-port", $"{cluster._portMapper}"));
+        cluster._processes.Add(
+            await WatchedProcess.StartAsync($"{Programs}/epmd", "-address", "127.0.0.1", "-port", $"{cluster._portMapper}")
+        );
 
         // Nodes that start at the same time can form separate clusters.
         for (int node = 0; node < Nodes; node++)
@@ -60,7 +62,13 @@ internal sealed class RabbitMqCluster : IDisposable
             .. Enumerable.Range(0, node + 1).Select(peer => $"cluster_formation.classic_config.nodes.{peer + 1} = {NameOf(peer)}"),
             "",
         ];
-        string[] variables = [$"PATH={Programs}:{Environment.GetEnvironmentVariable("PATH")}", $"RABBITMQ_NODENAME={NameOf(node)}", $"RABBITMQ_DIST_PORT={FreePort.Next()}", $"ERL_EPMD_PORT={_portMapper}"];
+        string[] variables =
+        [
+            $"PATH={Programs}:{Environment.GetEnvironmentVariable("PATH")}",
+            $"RABBITMQ_NODENAME={NameOf(node)}",
+            $"RABBITMQ_DIST_PORT={FreePort.Next()}",
+            $"ERL_EPMD_PORT={_portMapper}",
+        ];
         WatchedProcess process = await WatchedProcess.StartAsync([
             "sh",
             "-c",
