@@ -38,7 +38,7 @@ internal sealed class HoldersSection(BenchmarkOptions options)
             .. lines.GroupBy(
                 line => line.Head,
                 line => line.Cells,
-                (head, cells) => new Table(head, [.. cells]) { NoisyColumns = ProxiedRenewals.DurationColumns }
+                (head, cells) => new Table(head, [.. cells]) { NoisyColumns = ProxiedRenewals.NoisyColumns }
             ),
         ];
         Report.Write(options, "holders", $"{await ensemble.DescribeAsync()}, {ServiceDeployment.Description}", tables);
