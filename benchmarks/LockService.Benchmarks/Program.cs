@@ -1,5 +1,6 @@
 using LockService.Benchmarks;
 using LockService.Benchmarks.Backlog;
+using LockService.Benchmarks.Curator;
 using LockService.Benchmarks.Deployed;
 using LockService.Benchmarks.Embedded;
 using LockService.Benchmarks.Failover;
@@ -27,14 +28,15 @@ try
     run = args.FirstOrDefault() switch
     {
         "all" or "startup" or "zookeeper" when options.Rows.Count > 0 => throw new ArgumentException(
-            "--rows needs deployed, libraries, holders, embedded, queues, surge, backlog or failover."
+            "--rows needs deployed, libraries, curator, holders, embedded, queues, surge, backlog or failover."
         ),
         "libraries" or "failover" or "zookeeper" when options.Against is not null => throw new ArgumentException(
-            "--against needs all, deployed, holders, embedded, queues, startup, surge or backlog."
+            "--against needs all, deployed, curator, holders, embedded, queues, startup, surge or backlog."
         ),
         "all" => () => RunAllAsync(options),
         "deployed" => OnNewEnsemble(new DeployedSection(options).RunAsync),
         "libraries" => OnNewEnsemble(new LibrariesSection(options, options.WarmUp).RunAsync),
+        "curator" => OnNewEnsemble(new CuratorSection(options, options.WarmUp).RunAsync),
         "holders" => OnNewEnsemble(ensemble => new HoldersSection(options).RunAsync(ensemble, options.WarmUp)),
         "embedded" => new EmbeddedSection(options).RunAsync,
         "queues" => new QueuesSection(options).RunAsync,
@@ -52,7 +54,8 @@ catch (ArgumentException e)
     return 2;
 }
 
-if (Prerequisites.FindMissing(args[0], options) is { } missing)
+string? missing = Prerequisites.FindMissing(args[0], options) ?? CuratorRecipes.FindMissing(args[0]);
+if (missing is not null)
 {
     Console.Error.WriteLine(missing);
     return 1;
@@ -67,8 +70,9 @@ static async Task RunAllAsync(BenchmarkOptions options)
     {
         await new DeployedSection(options).RunAsync(ensemble);
 
-        // The ensemble is warm by now, so only the libraries and the load generator need a warm-up.
+        // The ensemble is warm by now, so only the libraries, Curator and the load generator need a warm-up.
         await new LibrariesSection(options, options.WarmUp / 2).RunAsync(ensemble);
+        await new CuratorSection(options, options.WarmUp / 2).RunAsync(ensemble);
         await new StartupSection(options, ensemble).RunAsync(warmUp: TimeSpan.FromSeconds(5));
         await new ZooKeeperClientsSection(options).RunAsync(ensemble);
         await new HoldersSection(options).RunAsync(ensemble, warmUp: TimeSpan.FromSeconds(5));
