@@ -34,7 +34,7 @@ internal abstract class RecipeDeployment(string name, int leaderPort) : Deployme
         try
         {
             _checker.Enter(recipe);
-            await Task.Delay(s_holdTime);
+            await Task.Delay(s_holdTime, TimeProvider.System);
             _checker.Leave(recipe);
         }
         finally
