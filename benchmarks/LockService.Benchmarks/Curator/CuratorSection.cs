@@ -58,7 +58,7 @@ internal sealed class CuratorSection(BenchmarkOptions options, TimeSpan warmUp)
                 await Console.Error.WriteLineAsync("ZooKeeper changed its leader, so the links led to a follower. Run this section again.");
             }
 
-            Report.Write(options, "curator", $"{await ensemble.DescribeAsync()}, {curatorVersion}", table);
+            Report.Write(options, "curator", $"{await ensemble.DescribeAsync()}, {ServiceDeployment.Description}, {curatorVersion}", table);
         }
         finally
         {
