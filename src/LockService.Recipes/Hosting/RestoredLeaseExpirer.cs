@@ -97,9 +97,14 @@ internal sealed partial class RestoredLeaseExpirer(CoordinationInstance instance
             return;
         }
 
-        // A lock delay continues. A longer delay stands for the rest of a revoked lease, so it ends with all other leases.
-        if (Holder.IsDelayNode(name) && !(handler.ReadTtl(node) > AcquireOptions.MaxLockDelay))
+        if (Holder.IsDelayNode(name))
         {
+            // A lock delay continues. A longer delay covers the rest of a revoked lease, which ends with all other leases.
+            if (handler.ReadTtl(node) > AcquireOptions.MaxLockDelay)
+            {
+                await instance.Get<ResourceExpiryHandler>().EndCoveredLeaseAsync(path, node);
+            }
+
             return;
         }
 

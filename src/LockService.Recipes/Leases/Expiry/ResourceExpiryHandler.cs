@@ -23,7 +23,13 @@ internal sealed class ResourceExpiryHandler(Func<LeaseKind, ILeaseTerminator> te
     /// Ends the expired lease. The deletion is conditional on the version that expired, so it does nothing if a renewal or release commits
     /// first.
     /// </summary>
-    public async Task ExpireAsync(StoreSession session, string path, NodeData node, CancellationToken cancellationToken)
+    public Task ExpireAsync(StoreSession session, string path, NodeData node, CancellationToken cancellationToken) =>
+        EndAsync(path, node, keptDelayMs: 0);
+
+    /// <summary>Ends the delay that covers the rest of a lease, as if that lease had just expired: its lock delay begins.</summary>
+    internal Task EndCoveredLeaseAsync(string path, NodeData node) => EndAsync(path, node, LeaseRecord.ParseOrThrow(node.Data).DelayMs);
+
+    private async Task EndAsync(string path, NodeData node, long keptDelayMs)
     {
         var leaseId = new LeaseId(LeaseResource.At(LeaseResource.ParentOf(path)), LeaseResource.NameOf(path));
         if (PlaceholderZnode.IsTimed(leaseId.Node))
@@ -36,6 +42,7 @@ internal sealed class ResourceExpiryHandler(Func<LeaseKind, ILeaseTerminator> te
         {
             IsAtMaxHold = LeaseRecord.Parse(node.Data) is { EndsAtMaxHold: true },
             HasChildren = node.Stat.ChildCount > 0,
+            KeptDelayMs = keptDelayMs,
         };
         await terminatorOf(leaseId.Resource.Kind).EndAsync(leaseId, removal, store.NewDeadline());
     }

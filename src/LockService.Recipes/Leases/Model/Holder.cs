@@ -101,12 +101,11 @@ internal sealed record Holder(string Node, string Owner, LockMode Mode) : Stored
     /// </summary>
     /// <param name="leftMs">An upper bound of the time that the lease has left; <see cref="TtlMs"/> if the last renewal is unknown.</param>
     /// <param name="instance">The id of this instance.</param>
-    internal Holder ToReplacement(long leftMs, string instance) =>
-        ToDelay(Math.Max(leftMs + DelayMs, 1), instance) with
-        {
-            Mode = Mode,
-            CoversLease = CoversLease || !IsDelay,
-        };
+    internal Holder ToReplacement(long leftMs, string instance)
+    {
+        Holder delay = ToDelay(Math.Max(leftMs + DelayMs, 1), instance);
+        return delay with { Mode = Mode, CoversLease = CoversLease || !IsDelay, Record = delay.Record! with { DelayMs = DelayMs } };
+    }
 
     /// <summary>Builds a delay that takes the place of this entry for the given time, and blocks readers too.</summary>
     internal Holder ToDelay(long ttlMs, string instance) =>

@@ -11,6 +11,9 @@ internal sealed record HolderRemoval(string Node, LeaseEventType? Reason = null,
     /// <summary>The lock delay that replaces the lease; null if the resource becomes available at once.</summary>
     internal Holder? Delay { get; init; }
 
+    /// <summary>If a delay ends early, the milliseconds of it that must still pass as a lock delay.</summary>
+    internal long KeptDelayMs { get; init; }
+
     /// <summary>Whether the lease expired at its maximum hold time. Only for the audit log.</summary>
     internal bool IsAtMaxHold { get; init; }
 

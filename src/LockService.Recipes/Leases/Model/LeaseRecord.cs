@@ -48,7 +48,10 @@ internal sealed record LeaseRecord : StoredRecord
     /// </summary>
     public long HeldFrom { get; init; }
 
-    /// <summary>The lock delay in milliseconds: how long the lock stays unavailable after this lease expires or is revoked.</summary>
+    /// <summary>
+    /// The lock delay in milliseconds: how long the lock stays unavailable after this lease expires or is revoked. For a delay that
+    /// covers the rest of a lease (<see cref="Holder.CoversLease"/>), the part of <see cref="TtlMs"/> that is that lease's lock delay.
+    /// </summary>
     public long DelayMs { get; init; }
 
     /// <summary>Exclusive or shared. Ignored for semaphores.</summary>

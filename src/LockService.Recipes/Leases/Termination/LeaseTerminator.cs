@@ -56,15 +56,13 @@ internal sealed class LeaseTerminator(
     /// <summary>Adds the lock delay, if any, that follows a lease when it expires, or is revoked from a holder that has stopped.</summary>
     internal HolderRemoval WithDelay(LeaseDocument document, HolderRemoval removal)
     {
-        if (removal.IsReleaseByHolder || document.HolderOf(removal.Node) is not { DelayMs: > 0 } holder)
+        if (removal.IsReleaseByHolder || document.HolderOf(removal.Node) is not { } holder)
         {
             return removal;
         }
 
-        return removal with
-        {
-            Delay = holder.ToDelay(holder.DelayMs, lifetime.Id),
-        };
+        long delayMs = holder.IsDelay ? removal.KeptDelayMs : holder.DelayMs;
+        return delayMs > 0 ? removal with { Delay = holder.ToDelay(delayMs, lifetime.Id) } : removal;
     }
 
     /// <summary>Creates the participant through which a transaction requires a lease of any kind to be held.</summary>

@@ -11,16 +11,17 @@ namespace LockService.Recipes.Tests.Leases.Termination;
 public sealed class RevocationRestoreTests
 {
     [Theory]
-    [InlineData(false, true)]
-    [InlineData(true, false)]
-    public Task Restore_ends_the_rest_of_a_revoked_lease_but_not_a_lock_delay(bool hasStopped, bool isFree) =>
+    [InlineData(false, 0)]
+    [InlineData(false, 1)]
+    [InlineData(true, 1)]
+    public Task Restore_ends_the_rest_of_a_revoked_lease_but_not_its_lock_delay(bool hasStopped, int delayMinutes) =>
         Scenario.RunAsync(async cluster =>
         {
             var lease = new AcquireOptions
             {
                 Owner = "me",
                 Ttl = TimeSpan.FromDays(1),
-                LockDelay = TimeSpan.FromMinutes(10),
+                LockDelay = TimeSpan.FromMinutes(delayMinutes),
             };
             await using (CoordinationInstance stopped = cluster.Start())
             {
@@ -30,7 +31,9 @@ public sealed class RevocationRestoreTests
 
             await RestoredLeaseExpirer.ExpireAsync(cluster.Options(), long.MaxValue, cluster.Clock, NullLoggerFactory.Instance, default);
 
-            AcquireResult result = await cluster.Start().Locks.AcquireAsync("l", lease, default);
-            Assert.Equal(isFree, result is AcquireResult.Granted);
+            TimeSpan start = cluster.Now;
+            AcquireResult result = await cluster.Start().Locks.AcquireAsync("l", lease with { Wait = TimeSpan.FromMinutes(2) }, default);
+            Assert.IsType<AcquireResult.Granted>(result);
+            Assert.InRange(cluster.Now - start, lease.LockDelay, lease.LockDelay + TimeSpan.FromSeconds(30));
         });
 }
