@@ -6,17 +6,20 @@ namespace LockService.Api.Hosting;
 
 /// <summary>Finds a heap that is too small for the embedded store, so that the service can refuse to start.</summary>
 /// <remarks>
-/// The native executable allocates up to 32 MiB between two collections (see the project file). In a heap of 48 MiB, that leaves too little
+/// The native executable allocates up to 32 MiB between two collections (see the project file). In a small heap, that leaves too little
 /// for a full store of the default size: the process runs out of memory while the store is drained, which is the only way to free memory.
 /// Only that case is refused. Other builds collect more often, and a store that is set to less than a third of the heap may well fit.
 /// </remarks>
 internal static class MinimumHeap
 {
-    /// <summary>The smallest heap in which a full store of the default size is known to drain.</summary>
-    private const int HeapMebibytes = 52;
+    /// <summary>
+    /// The smallest heap in which a store of the default size is known to drain when both its data and its idempotency records are at
+    /// their limits. A heap of 88 MiB sometimes fails.
+    /// </summary>
+    private const int HeapMebibytes = 96;
 
     /// <summary>The runtime limits the heap to 75 % of a container's memory.</summary>
-    private const int ContainerMebibytes = 70;
+    private const int ContainerMebibytes = 128;
 
     /// <summary>The value of <c>GCgen0size</c> in the project file.</summary>
     private const long NativeAllocationBudget = 32 << 20;

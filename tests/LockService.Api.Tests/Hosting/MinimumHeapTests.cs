@@ -9,7 +9,7 @@ namespace LockService.Api.Tests.Hosting;
 public sealed class MinimumHeapTests
 {
     private const string HeapOf48MiB = "DOTNET_GCHeapHardLimit=3000000";
-    private const string Error = "The process's heap limit is 48 MiB, but the embedded store needs at least 52 MiB";
+    private const string Error = "The process's heap limit is 48 MiB, but the embedded store needs at least 96 MiB";
 
     private static bool IsNative => ServiceProcess.IsNative(ServiceProcess.Executable);
 
@@ -20,14 +20,14 @@ public sealed class MinimumHeapTests
     [InlineData(32, 10, true)]
     [InlineData(48, 16, true)]
     [InlineData(48, 100, true)]
-    [InlineData(51, 17, true)]
-    [InlineData(52, 17, false)]
+    [InlineData(52, 17, true)]
+    [InlineData(95, 31, true)]
     [InlineData(48, 15, false)]
     [InlineData(32, 4, false)]
     [InlineData(96, 32, false)]
     [InlineData(256, 384, false)]
     [InlineData(3_072, 1_024, false)]
-    public void Heap_below_52_MiB_is_refused_unless_the_store_is_smaller_than_its_default(long heapMiB, long storeMiB, bool isRefused)
+    public void Heap_below_96_MiB_is_refused_unless_the_store_is_smaller_than_its_default(long heapMiB, long storeMiB, bool isRefused)
     {
         var store = new EmbeddedStoreOptions { Directory = "data", MaxBytes = storeMiB << 20 };
 
@@ -54,8 +54,8 @@ public sealed class MinimumHeapTests
         string line = Assert.Single(await FailedStart.FailAsync([HeapOf48MiB, .. NativeBudget, $"--LockService:DataDirectory={data}"]));
 
         Assert.StartsWith($"lockservice: {Error}", line, StringComparison.Ordinal);
-        Assert.Contains("memory limit to at least 70 MiB", line, StringComparison.Ordinal);
-        Assert.Contains("DOTNET_GCHeapHardLimit, raise it to at least 3400000", line, StringComparison.Ordinal);
+        Assert.Contains("memory limit to at least 128 MiB", line, StringComparison.Ordinal);
+        Assert.Contains("DOTNET_GCHeapHardLimit, raise it to at least 6000000", line, StringComparison.Ordinal);
         Assert.False(Directory.Exists(data));
     }
 
@@ -63,7 +63,7 @@ public sealed class MinimumHeapTests
     [Trait("Category", "Integration")]
     public async Task Start_with_the_heap_limit_from_the_cure_succeeds()
     {
-        await using StandaloneService service = await StandaloneService.StartAsync(["DOTNET_GCHeapHardLimit=3400000", .. NativeBudget], []);
+        await using StandaloneService service = await StandaloneService.StartAsync(["DOTNET_GCHeapHardLimit=6000000", .. NativeBudget], []);
 
         (await service.Caller.PostAsync("/v1/counters/c/increment")).Expect(200);
     }
