@@ -34,7 +34,8 @@ internal sealed record BenchmarkOptions
           --rows A,B             every section but startup and zookeeper: only these rows. An unknown name prints the list (all rows)
           --systems A,B          queues: only these of one, two (instances on ZooKeeper), rabbitmq, postgres, embedded, postgres-single (all)
           --warm-up S            deployed, libraries, curator, holders, queues, startup: the warm-up of ZooKeeper's JIT compilers, in seconds (120)
-          --rounds N             deployed, libraries, curator, embedded, queues, startup: the number of rounds. failover: the trials with a frozen leader (3)
+          --rounds N             deployed, libraries, curator, holders, embedded, queues, startup: the number of rounds.
+                                 failover: the trials with a frozen leader (3)
           --seconds S            deployed, libraries, curator, embedded, queues: the length of a round (2)
           --load-seconds S       startup: the time until full speed is measured, and under the CPU limit (60). surge: its length (30).
                                  backlog: the time after the outage (40). holders: the length of a row (20)

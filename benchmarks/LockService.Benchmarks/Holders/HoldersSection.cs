@@ -22,25 +22,24 @@ internal sealed class HoldersSection(BenchmarkOptions options)
         // While the JIT compilers of ZooKeeper and of this program are at work, a renewal takes several times as long.
         await MeasureAsync(ensemble, s_rows[0], options.Builds[0], "/holders-warm-up", warmUp);
 
+        TimeSpan duration = options.LoadTime ?? TimeSpan.FromSeconds(20);
         List<(string[] Head, string[] Cells)> lines = [];
         foreach (Row row in _rows)
         {
-            foreach ((string Name, string Executable) build in options.Builds)
+            var runs = options.Builds.ToDictionary(build => build, _ => new List<string[]>());
+            for (int round = 0; round < options.Rounds; round++)
             {
-                TimeSpan duration = options.LoadTime ?? TimeSpan.FromSeconds(20);
-                lines.Add((row.Head, await MeasureAsync(ensemble, row, build, $"/holders-{lines.Count}", duration)));
-                await Console.Error.WriteLineAsync(string.Join(" | ", lines[^1].Cells));
+                foreach ((string Name, string Executable) build in options.Builds)
+                {
+                    runs[build].Add(await MeasureAsync(ensemble, row, build, $"/holders-{Random.Shared.Next():x8}", duration));
+                    await Console.Error.WriteLineAsync(string.Join(" | ", runs[build][^1]));
+                }
             }
+
+            lines.AddRange(runs.Values.Select(cells => (row.Head, Table.MedianAndRange(cells))));
         }
 
-        Table[] tables =
-        [
-            .. lines.GroupBy(
-                line => line.Head,
-                line => line.Cells,
-                (head, cells) => new Table(head, [.. cells]) { NoisyColumns = ProxiedRenewals.NoisyColumns }
-            ),
-        ];
+        Table[] tables = [.. lines.GroupBy(line => line.Head, line => line.Cells, (head, cells) => new Table(head, [.. cells]))];
         Report.Write(options, "holders", $"{await ensemble.DescribeAsync()}, {ServiceDeployment.Description}", tables);
     }
 

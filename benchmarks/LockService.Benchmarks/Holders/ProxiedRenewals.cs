@@ -26,11 +26,15 @@ internal sealed class ProxiedRenewals(ServiceDeployment service, ZooKeeperServer
     private readonly ConcurrentQueue<double> _renewalsMs = new();
     private int _lost;
 
-    /// <summary>The load nearly fills two cores, so these figures are useful only beside those of <c>--against</c>.</summary>
-    internal static string[] NoisyColumns { get; } =
-    ["Median renewal (ms)", "Another client's increment (ms)", "ZooKeeper requests for each renewal"];
-
-    internal static string[] Head { get; } = ["Behind HAProxy", "Renewals a second", .. NoisyColumns, $"Leases lost, of {Leases:N0}"];
+    internal static string[] Head { get; } =
+    [
+        "Behind HAProxy",
+        "Renewals a second",
+        "Median renewal (ms)",
+        "Another client's increment (ms)",
+        "ZooKeeper requests for each renewal",
+        $"Leases lost, of {Leases:N0}",
+    ];
 
     internal async Task<string[]> MeasureAsync(TimeSpan duration)
     {

@@ -43,7 +43,7 @@ internal static class Report
         Console.WriteLine($"\n{Text(tables)}");
         if (options.Page is { } page)
         {
-            ReplaceBlock(page, section, Text(tables.Select(table => table.ForPage())));
+            ReplaceBlock(page, section, Text(tables.Select(table => table.Without(OtherBuild))));
         }
 
         string Text(IEnumerable<Table> shown) => string.Join('\n', shown.Select(table => table.ToMarkdown()).Append(setup));

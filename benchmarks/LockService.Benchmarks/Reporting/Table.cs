@@ -1,11 +1,10 @@
+using System.Globalization;
+
 namespace LockService.Benchmarks.Reporting;
 
 /// <summary>A table of results. The first column describes the rows, and the others hold figures.</summary>
 internal sealed record Table(string[] Head, IReadOnlyList<string[]> Rows)
 {
-    /// <summary>The titles of columns that vary severalfold between runs. They are printed, but left out of the page.</summary>
-    internal IReadOnlyList<string> NoisyColumns { get; init; } = [];
-
     /// <summary>Formats a figure with a precision that suits its size.</summary>
     internal static string Number(double value) =>
         value switch
@@ -15,6 +14,23 @@ internal sealed record Table(string[] Head, IReadOnlyList<string[]> Rows)
             _ => $"{value:N0}",
         };
 
+    /// <summary>Merges several runs of one row. A cell that differs between them must be a figure, and gets its median and range.</summary>
+    internal static string[] MedianAndRange(IReadOnlyList<string[]> runs)
+    {
+        return [.. runs[0].Select((_, column) => Merge([.. runs.Select(cells => cells[column])]))];
+
+        static string Merge(string[] cells)
+        {
+            if (cells.All(cell => cell == cells[0]))
+            {
+                return cells[0];
+            }
+
+            string[] sorted = [.. cells.OrderBy(cell => double.Parse(cell, CultureInfo.InvariantCulture))];
+            return $"{sorted[sorted.Length / 2]} ({sorted[0]} to {sorted[^1]})";
+        }
+    }
+
     /// <summary>Removes the columns and rows whose titles begin with a name, such as a system's.</summary>
     internal Table Without(string name)
     {
@@ -22,9 +38,6 @@ internal sealed record Table(string[] Head, IReadOnlyList<string[]> Rows)
 
         return new Table(Keep(Head), [.. Rows.Where(row => !row[0].StartsWith(name, StringComparison.Ordinal)).Select(Keep)]);
     }
-
-    /// <summary>Removes the other build's figures and the <see cref="NoisyColumns"/>.</summary>
-    internal Table ForPage() => NoisyColumns.Aggregate(Without(Report.OtherBuild), (table, column) => table.Without(column));
 
     internal string ToMarkdown()
     {
