@@ -13,6 +13,7 @@ public sealed partial class WatchedProcess : IDisposable
     private const string Watchdog = """
         directory=$1; shift
         cd "$directory"
+        : >log
         "$@" </dev/null >log 2>&1 &
         echo $!
         read -r _
