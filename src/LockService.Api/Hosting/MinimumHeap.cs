@@ -8,7 +8,8 @@ namespace LockService.Api.Hosting;
 /// <remarks>
 /// The native executable allocates up to 32 MiB between two collections (see the project file). In a small heap, that leaves too little
 /// for a full store of the default size: the process runs out of memory while the store is drained, which is the only way to free memory.
-/// Only that case is refused. Other builds collect more often, and a store that is set to less than a third of the heap may well fit.
+/// Only that case is rejected. A smaller allocation budget, or a store of less than a third of the heap, can still run out of memory, but
+/// the smallest safe heap for those settings is not known.
 /// </remarks>
 internal static class MinimumHeap
 {

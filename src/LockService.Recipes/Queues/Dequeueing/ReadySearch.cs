@@ -67,8 +67,9 @@ internal sealed class ReadySearch(QueueReader reader)
         CancellationToken cancellationToken
     )
     {
-        // The tail cannot tell a backlog from messages that were acknowledged long ago. But a priority is delivered in order, so a backlog
-        // reaches to its end, and the child counts of its last segments show it. They are free if the segments are listed anyway.
+        // The tail's numbers also count acknowledged messages, so they do not show a backlog. But a priority is delivered in order, so a
+        // backlog includes its newest messages, and the child counts of its last segments show it. Reading those counts costs no extra
+        // round trip if the directory of segments must be listed too.
         bool listsSegments = Array.Exists(ranges, mustLocate);
         bool mayBeLarge = mayMeetBacklog && ranges.Skip(1).Sum(range => range.Next - range.Bound) > SegmentName.Size;
         SegmentName[] ends = ranges.Length > 1 && (listsSegments || mayBeLarge) ? [.. ranges.SelectMany(range => range.LastSegments)] : [];
