@@ -14,7 +14,7 @@ internal sealed record BenchmarkOptions
         Usage: {Launcher} COMMAND [OPTION VALUE]...
 
         Commands:
-          all         The sections below, in about an hour
+          all         The sections below, in about 80 minutes
           deployed    Three instances with idempotency keys and network delays, beside etcd and PostgreSQL
           libraries   The same lock cycles through each of the five client libraries, beside plain HTTP
           curator     A busy semaphore, an election's handovers and the readers of one lock, beside Apache Curator
@@ -34,8 +34,7 @@ internal sealed record BenchmarkOptions
           --rows A,B             every section but startup and zookeeper: only these rows. An unknown name prints the list (all rows)
           --systems A,B          queues: only these of one, two (instances on ZooKeeper), rabbitmq, postgres, embedded, postgres-single (all)
           --warm-up S            deployed, libraries, curator, holders, queues, startup: the warm-up of ZooKeeper's JIT compilers, in seconds (120)
-          --rounds N             deployed, libraries, curator, holders, embedded, queues, startup: the number of rounds.
-                                 failover: the trials with a frozen leader (3)
+          --rounds N             every section but backlog: the number of rounds (3)
           --seconds S            deployed, libraries, curator, embedded, queues: the length of a round (2)
           --load-seconds S       startup: the time until full speed is measured, and under the CPU limit (60). surge: its length (30).
                                  backlog: the time after the outage (40). holders: the length of a row (20)

@@ -9,24 +9,6 @@ namespace LockService.Benchmarks.Curator;
 /// <remarks>The JVM exits when its standard input closes, so it does not outlive a crashed benchmark.</remarks>
 internal sealed class CuratorRecipes : RecipeDeployment
 {
-    private const string RecipesJar = "/usr/share/java/curator-recipes.jar";
-
-    private static readonly string[] s_jars =
-    [
-        "curator-recipes.jar",
-        "curator-framework.jar",
-        "curator-client.jar",
-        "guava.jar",
-        "zookeeper.jar",
-        "zookeeper-jute.jar",
-        "slf4j-api.jar",
-        "slf4j-nop.jar",
-        "netty-handler.jar",
-        "netty-transport.jar",
-        "netty-common.jar",
-        "netty-buffer.jar",
-    ];
-
     /// <summary>The responses to each client.</summary>
     private readonly Channel<string>[] _responses = [.. Enumerable.Range(0, Clients).Select(_ => Channel.CreateUnbounded<string>())];
     private readonly Lock _inputGate = new();
@@ -41,7 +23,7 @@ internal sealed class CuratorRecipes : RecipeDeployment
         [
             "-Xmx1g",
             "-cp",
-            string.Join(':', s_jars.Select(jar => Path.Combine("/usr/share/java", jar))),
+            CuratorJars.ClassPath,
             Repository.File("benchmarks/LockService.Benchmarks/Curator/CuratorRecipes.java"),
             $"127.0.0.1:{ZooKeeperPort}",
             $"{Clients}",
@@ -55,8 +37,8 @@ internal sealed class CuratorRecipes : RecipeDeployment
     /// <summary>Checks for Curator, if the command needs it.</summary>
     /// <returns>The message for the user; null if nothing is missing.</returns>
     internal static string? FindMissing(string command) =>
-        command is "all" or "curator" && !File.Exists(RecipesJar)
-            ? $"'{command}' compares the service with Apache Curator, but {RecipesJar} does not exist. Run: tests/prerequisites.sh"
+        command is "all" or "curator" && !File.Exists(CuratorJars.Recipes)
+            ? $"'{command}' compares the service with Apache Curator, but {CuratorJars.Recipes} does not exist. Run: tests/prerequisites.sh"
             : null;
 
     /// <summary>Waits until the JVM has connected, and returns the versions of Curator and Java for the report.</summary>

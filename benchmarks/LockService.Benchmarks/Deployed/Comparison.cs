@@ -36,12 +36,10 @@ internal sealed class Comparison(BenchmarkOptions options, Deployment[] systems)
             return "not measured";
         }
 
-        Operation[] all = [.. rounds.SelectMany(round => round.Operations)];
-        string figure = row.Rate is null ? PerSecond(rounds, _ => true) : $"{Percentile(all, 0.5)} ms";
-        return figure + FailuresIn(all);
+        string figure = row.Rate is null ? PerSecond(rounds) : $"{Percentile(rounds, 0.5)} ms";
+        return figure + FailuresIn(rounds);
     }
 
-    /// <summary>Formats the median throughput of the rounds, and the durations and the failures of all rounds together.</summary>
     private static string Describe(DeployedRow row, List<Round> rounds)
     {
         if (rounds.Count == 0)
@@ -49,50 +47,37 @@ internal sealed class Comparison(BenchmarkOptions options, Deployment[] systems)
             return "";
         }
 
-        Operation[] all = [.. rounds.SelectMany(round => round.Operations)];
-        string errors = FailuresIn(all);
+        string errors = FailuresIn(rounds);
         if (row.Rate is not null)
         {
-            IEnumerable<string> medians = all.GroupBy(operation => operation.Zone)
-                .OrderBy(zone => zone.Key)
-                .Select(zone => Percentile(zone, 0.5));
-            string perZone = row.RoundTripsMs.Length == 1 ? "" : $" ({string.Join(" / ", medians)})";
-            return $"{Percentile(all, 0.5)} ms{perZone}; p99 {P99(all)} ms{errors}";
+            string perZone = row.RoundTripsMs.Length == 1 ? "" : $" ({EachZone(zone => Percentile(rounds, 0.5, zone))})";
+            return $"{Percentile(rounds, 0.5)} ms{perZone}; p99 {Percentile(rounds, 0.99)} ms{errors}";
         }
 
-        string total = PerSecond(rounds, _ => true);
         if (!row.IsPerZone || row.RoundTripsMs.Length == 1)
         {
-            return $"{total}; p99 {P99(all)} ms{errors}";
+            return $"{PerSecond(rounds)}; p99 {Percentile(rounds, 0.99)} ms{errors}";
         }
 
-        int[] zones = [.. Enumerable.Range(0, row.RoundTripsMs.Length)];
-        IEnumerable<string> rates = zones.Select(zone => PerSecond(rounds, operation => operation.Zone == zone));
-        IEnumerable<string> tails = zones.Select(zone => P99(all.Where(operation => operation.Zone == zone)));
-        return $"{total} ({string.Join(" / ", rates)}); p99 {string.Join(" / ", tails)} ms{errors}";
+        string rates = EachZone(zone => PerSecond(rounds, zone));
+        string tails = EachZone(zone => Percentile(rounds, 0.99, zone));
+        return $"{PerSecond(rounds)} ({rates}); p99 {tails} ms{errors}";
 
-        static string P99(IEnumerable<Operation> operations) => Percentile(operations, 0.99);
+        string EachZone(Func<int, string> figure) => string.Join(" / ", Enumerable.Range(0, row.RoundTripsMs.Length).Select(figure));
     }
 
-    private static string FailuresIn(Operation[] operations)
+    /// <summary>Counts the failures of all rounds together.</summary>
+    private static string FailuresIn(List<Round> rounds)
     {
-        int failures = operations.Count(operation => operation.HasFailed);
+        int failures = rounds.Sum(round => round.OperationsIn(zone: null).Count(operation => operation.HasFailed));
         return failures > 0 ? $"; {failures} failed" : "";
     }
 
-    private static string PerSecond(List<Round> rounds, Func<Operation, bool> counts)
-    {
-        IEnumerable<double> perRound = rounds.Select(round =>
-            round.Operations.Count(operation => !operation.HasFailed && counts(operation)) / round.Seconds
-        );
-        return Table.Number(perRound.Order().ElementAt(rounds.Count / 2));
-    }
+    private static string PerSecond(List<Round> rounds, int? zone = null) =>
+        Table.Median(rounds.Select(round => round.OperationsIn(zone).Count(operation => !operation.HasFailed) / round.Seconds));
 
-    private static string Percentile(IEnumerable<Operation> operations, double fraction)
-    {
-        double[] sorted = [.. operations.Select(operation => operation.Ms).Order()];
-        return Table.Number(sorted[(int)(sorted.Length * fraction)]);
-    }
+    private static string Percentile(List<Round> rounds, double fraction, int? zone = null) =>
+        Table.Percentile(rounds.Select(round => round.OperationsIn(zone).Select(operation => operation.Ms)), fraction);
 
     private async Task<Table> MeasureRowsAsync(string figure, IEnumerable<DeployedRow> rows)
     {

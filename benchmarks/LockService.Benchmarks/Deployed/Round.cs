@@ -15,8 +15,6 @@ internal sealed class Round
     private Round(DeployedRow row, Deployment system, TimeSpan duration) =>
         (_row, _system, _durationMs) = (row, system, duration.TotalMilliseconds);
 
-    internal IEnumerable<Operation> Operations => _operations;
-
     internal double Seconds { get; private set; }
 
     private double NowMs => TimeProvider.System.GetElapsedTime(_start).TotalMilliseconds;
@@ -38,6 +36,9 @@ internal sealed class Round
         round.Seconds = round.NowMs / 1000;
         return round;
     }
+
+    /// <summary>Returns the operations of one zone, or of all zones if <paramref name="zone"/> is null.</summary>
+    internal IEnumerable<Operation> OperationsIn(int? zone) => _operations.Where(operation => zone is null || operation.Zone == zone);
 
     private async Task RepeatAsync(int client)
     {

@@ -54,8 +54,8 @@ internal sealed class FailoverSection(BenchmarkOptions options)
         foreach (Row row in _rows)
         {
             // The pause depends on where the fault falls between two heartbeats, and etcd's also on a random election timeout.
-            int trials = row.Fault == Fault.FrozenLeader ? options.Rounds : 1;
-            for (int trial = 1; trial <= trials; trial++)
+            List<string[]> trials = [];
+            while (trials.Count < options.Rounds)
             {
                 await cluster.ResetAsync();
                 string[] cells =
@@ -63,9 +63,11 @@ internal sealed class FailoverSection(BenchmarkOptions options)
                         ? [await MeasureExpiryAsync(cluster, peer), "", "", "", "", ""]
                         : await MeasureAsync(row, cluster, peer);
                 string etcd = row.Fault is Fault.FrozenServer or Fault.FrozenLeader ? await MeasureEtcdAsync(row.Fault) : "";
-                lines.Add([trials == 1 ? row.Title : $"{row.Title}, trial {trial}", .. cells, etcd]);
-                await Console.Error.WriteLineAsync(string.Join(" | ", lines[^1]));
+                trials.Add([row.Title, .. cells, etcd]);
+                await Console.Error.WriteLineAsync(string.Join(" | ", trials[^1]));
             }
+
+            lines.Add(Table.MedianRow(trials));
         }
 
         string[] head = ["Seconds", "Standby", "Consumer", "Watch", "Write pause", "Lease", "Failed requests", "etcd's write pause"];

@@ -36,7 +36,7 @@ internal sealed class HoldersSection(BenchmarkOptions options)
                 }
             }
 
-            lines.AddRange(runs.Values.Select(cells => (row.Head, Table.MedianAndRange(cells))));
+            lines.AddRange(runs.Values.Select(cells => (row.Head, Table.MedianRow(cells))));
         }
 
         Table[] tables = [.. lines.GroupBy(line => line.Head, line => line.Cells, (head, cells) => new Table(head, [.. cells]))];

@@ -56,11 +56,11 @@ internal sealed class LibrariesSection(BenchmarkOptions options, TimeSpan warmUp
     {
         await CyclesPerSecondAsync(rows[0], Contenders, warmUp / rows.Count);
         service.SetRoundTrips([RoundTripCounts.RoundTripMs]);
-        double[] roundTrips = await MediansAsync(rows, RoundTripCounts.Repetitions, CountRoundTripsAsync);
+        string[] roundTrips = await MediansAsync(rows, RoundTripCounts.Repetitions, CountRoundTripsAsync);
         service.SetRoundTrips([1]);
-        double[] cycles = await MediansAsync(rows, options.Rounds, row => CyclesPerSecondAsync(row, callers: 1, options.Round));
+        string[] cycles = await MediansAsync(rows, options.Rounds, row => CyclesPerSecondAsync(row, callers: 1, options.Round));
         service.SetRoundTrips([4]);
-        double[] handovers = await MediansAsync(rows, options.Rounds, row => CyclesPerSecondAsync(row, Contenders, options.Round));
+        string[] handovers = await MediansAsync(rows, options.Rounds, row => CyclesPerSecondAsync(row, Contenders, options.Round));
         return new Table(
             [
                 "Client",
@@ -68,16 +68,12 @@ internal sealed class LibrariesSection(BenchmarkOptions options, TimeSpan warmUp
                 "Lock cycles a second, one caller, 1 ms away",
                 $"Handovers a second, {Contenders} callers, 4 ms away",
             ],
-            [
-                .. rows.Select(
-                    (row, i) => (string[])[row.Title, Table.Number(roundTrips[i]), Table.Number(cycles[i]), Table.Number(handovers[i])]
-                ),
-            ]
+            [.. rows.Select(string[] (row, i) => [row.Title, roundTrips[i], cycles[i], handovers[i]])]
         );
     }
 
     /// <summary>The rows alternate in every round, so that a slow minute of the machine affects all of them.</summary>
-    private static async Task<double[]> MediansAsync(List<Row> rows, int rounds, Func<Row, Task<double>> measure)
+    private static async Task<string[]> MediansAsync(List<Row> rows, int rounds, Func<Row, Task<double>> measure)
     {
         List<double>[] samples = [.. rows.Select(_ => new List<double>())];
         for (int round = 0; round < rounds; round++)
@@ -88,7 +84,7 @@ internal sealed class LibrariesSection(BenchmarkOptions options, TimeSpan warmUp
             }
         }
 
-        return [.. samples.Select(figures => figures.Order().ElementAt(rounds / 2))];
+        return [.. samples.Select(Table.Median)];
     }
 
     private static async Task<double> CountRoundTripsAsync(Row row) =>

@@ -43,7 +43,7 @@ internal sealed class QueueComparison(BenchmarkOptions options, IReadOnlyList<Qu
             return [await MeasureLatencyAsync(contenders, workload, rate)];
         }
 
-        Dictionary<QueueSystem, double[]> rates = await MeasureRatesAsync(contenders, phases: 2, (system, messages) =>
+        Dictionary<QueueSystem, string[]> rates = await MeasureRatesAsync(contenders, phases: 2, (system, messages) =>
             FillAndDrainAsync(system, workload, messages)
         );
         return [RowOf(workload.EnqueueTitle, rates, phase: 0), RowOf(workload.ConsumeTitle, rates, phase: 1)];
@@ -61,7 +61,7 @@ internal sealed class QueueComparison(BenchmarkOptions options, IReadOnlyList<Qu
                 drivers[system] = await Driver.StartAsync(library, system.Service.AddressOf(zone: 0));
             }
 
-            Dictionary<QueueSystem, double[]> rates = await MeasureRatesAsync([.. drivers.Keys], phases: 1, async (system, messages) =>
+            Dictionary<QueueSystem, string[]> rates = await MeasureRatesAsync([.. drivers.Keys], phases: 1, async (system, messages) =>
             {
                 await new QueueRound(system, workload, messages).FillAsync();
                 return [await drivers[system].ConsumeAsync(workload.Key, messages, LibrarySlots)];
@@ -80,17 +80,11 @@ internal sealed class QueueComparison(BenchmarkOptions options, IReadOnlyList<Qu
         return [await round.FillAsync(), await round.DrainAsync()];
     }
 
-    private static double Percentile(IEnumerable<double> values, double fraction)
-    {
-        double[] sorted = [.. values.Order()];
-        return sorted[(int)(sorted.Length * fraction)];
-    }
-
     /// <param name="contenders">The systems.</param>
     /// <param name="phases">The number of phases in a round, each of which handles all its messages.</param>
     /// <param name="runRound">Runs a round with that many messages, and returns the time of each phase.</param>
-    /// <returns>For each system, the median messages per second of each phase.</returns>
-    private async Task<Dictionary<QueueSystem, double[]>> MeasureRatesAsync(
+    /// <returns>For each system, a cell for each phase, in messages per second.</returns>
+    private async Task<Dictionary<QueueSystem, string[]>> MeasureRatesAsync(
         QueueSystem[] contenders,
         int phases,
         Func<QueueSystem, int, Task<TimeSpan[]>> runRound
@@ -109,8 +103,8 @@ internal sealed class QueueComparison(BenchmarkOptions options, IReadOnlyList<Qu
             system => Enumerable.Range(0, phases).Select(phase => RateOf(system, phase)).ToArray()
         );
 
-        double RateOf(QueueSystem system, int phase) =>
-            Percentile(rounds[system].Select(times => sizes[system] / times[phase].TotalSeconds), 0.5);
+        string RateOf(QueueSystem system, int phase) =>
+            Table.Median(rounds[system].Select(times => sizes[system] / times[phase].TotalSeconds));
 
         async Task<int> ScaleAsync(QueueSystem system, int messages, TimeSpan wanted)
         {
@@ -132,11 +126,8 @@ internal sealed class QueueComparison(BenchmarkOptions options, IReadOnlyList<Qu
         );
         return [$"Median time from enqueue to delivery, at {rate} a second", .. systems.Select(Describe)];
 
-        string Describe(QueueSystem system)
-        {
-            double[] all = [.. rounds[system].SelectMany(round => round)];
-            return $"{Table.Number(Percentile(all, 0.5))} ms; p99 {Table.Number(Percentile(all, 0.99))} ms";
-        }
+        string Describe(QueueSystem system) =>
+            $"{Table.Percentile(rounds[system], 0.5)} ms; p99 {Table.Percentile(rounds[system], 0.99)} ms";
     }
 
     private async Task<Dictionary<QueueSystem, List<T>>> AlternateAsync<T>(QueueSystem[] contenders, Func<QueueSystem, Task<T>> runRound)
@@ -153,6 +144,6 @@ internal sealed class QueueComparison(BenchmarkOptions options, IReadOnlyList<Qu
         return results;
     }
 
-    private string[] RowOf(string title, Dictionary<QueueSystem, double[]> rates, int phase) =>
-        [title, .. systems.Select(system => rates.TryGetValue(system, out double[]? ofPhases) ? Table.Number(ofPhases[phase]) : "")];
+    private string[] RowOf(string title, Dictionary<QueueSystem, string[]> rates, int phase) =>
+        [title, .. systems.Select(system => rates.TryGetValue(system, out string[]? ofPhases) ? ofPhases[phase] : "")];
 }

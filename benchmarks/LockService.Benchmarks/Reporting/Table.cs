@@ -14,22 +14,37 @@ internal sealed record Table(string[] Head, IReadOnlyList<string[]> Rows)
             _ => $"{value:N0}",
         };
 
-    /// <summary>Merges several runs of one row. A cell that differs between them must be a figure, and gets its median and range.</summary>
-    internal static string[] MedianAndRange(IReadOnlyList<string[]> runs)
+    /// <summary>Formats the median of the rounds' figures. If the highest is at least twice the lowest, their range follows in brackets.</summary>
+    internal static string Median(IEnumerable<double> rounds) => Median(rounds.Select(Number));
+
+    /// <summary>Like the other overload, for formatted cells. If the cells differ and are not all figures, it lists them all.</summary>
+    internal static string Median(IEnumerable<string> rounds)
     {
-        return [.. runs[0].Select((_, column) => Merge([.. runs.Select(cells => cells[column])]))];
-
-        static string Merge(string[] cells)
+        string[] cells = [.. rounds];
+        if (cells.All(cell => cell == cells[0]))
         {
-            if (cells.All(cell => cell == cells[0]))
-            {
-                return cells[0];
-            }
-
-            string[] sorted = [.. cells.OrderBy(cell => double.Parse(cell, CultureInfo.InvariantCulture))];
-            return $"{sorted[sorted.Length / 2]} ({sorted[0]} to {sorted[^1]})";
+            return cells[0];
         }
+
+        if (!cells.All(cell => double.TryParse(cell, CultureInfo.InvariantCulture, out _)))
+        {
+            return string.Join(" / ", cells);
+        }
+
+        string[] sorted = [.. cells.OrderBy(ValueOf)];
+        string median = sorted[sorted.Length / 2];
+        return ValueOf(sorted[^1]) >= 2 * ValueOf(sorted[0]) ? $"{median} [{sorted[0]} to {sorted[^1]}]" : median;
+
+        static double ValueOf(string cell) => double.Parse(cell, CultureInfo.InvariantCulture);
     }
+
+    /// <summary>Takes a percentile of each round's samples, and formats the median of those percentiles.</summary>
+    internal static string Percentile(IEnumerable<IEnumerable<double>> rounds, double fraction) =>
+        Median(rounds.Select(samples => samples.Order().ToArray()).Select(sorted => sorted[(int)(sorted.Length * fraction)]));
+
+    /// <summary>Merges the rounds of one row, cell by cell.</summary>
+    internal static string[] MedianRow(IReadOnlyList<string[]> rounds) =>
+        [.. rounds[0].Select((_, column) => Median(rounds.Select(cells => cells[column])))];
 
     /// <summary>Removes the columns and rows whose titles begin with a name, such as a system's.</summary>
     internal Table Without(string name)

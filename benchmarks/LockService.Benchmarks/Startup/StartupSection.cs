@@ -35,9 +35,12 @@ internal sealed class StartupSection(BenchmarkOptions options, ZooKeeperEnsemble
         }
 
         await Task.WhenAll(builds.Select(MeasureIdleAsync));
-        foreach (Build build in builds)
+        for (int round = 0; round < options.Rounds; round++)
         {
-            await MeasureThrottledAsync(build);
+            foreach (Build build in builds)
+            {
+                await MeasureThrottledAsync(build);
+            }
         }
 
         Table start = Tabulate("Two new instances", builds, build => build.Start);
@@ -45,11 +48,11 @@ internal sealed class StartupSection(BenchmarkOptions options, ZooKeeperEnsemble
         Report.Write(options, "startup", $"{await ensemble.DescribeAsync()}, {Instances.Description}", start, throttled);
     }
 
-    /// <summary>Gives each build a column. A row that was measured in several rounds shows the figure of each.</summary>
+    /// <summary>Gives each build a column.</summary>
     private static Table Tabulate(string title, Build[] builds, Func<Build, List<Figure>> figuresOf)
     {
         string Cell(Build build, string row) =>
-            string.Join(" / ", figuresOf(build).Where(figure => figure.Row == row).Select(figure => figure.Value));
+            Table.Median(figuresOf(build).Where(figure => figure.Row == row).Select(figure => figure.Value));
 
         IEnumerable<string> rows = figuresOf(builds[0]).Select(figure => figure.Row).Distinct();
         return new Table(
@@ -130,7 +133,7 @@ internal sealed class StartupSection(BenchmarkOptions options, ZooKeeperEnsemble
             new($"Lock cycles of {ThrottledWorkers:N0} workers in {_loadTime.TotalSeconds} s", $"{load.Cycles:N0}"),
             new($"Leases lost, of {ThrottledHolders}", $"{seen.LostLeases}"),
             new("Slowest renewal (s)", Table.Number(seen.SlowestRenewal.TotalSeconds)),
-            new("Failed liveness probes", $"{seen.FailedProbes} of {seen.Probes}"),
+            new("Failed liveness probes", $"{seen.FailedProbes}"),
             new("Kills by the liveness probe", $"{seen.ThresholdsReached}"),
         ]);
     }

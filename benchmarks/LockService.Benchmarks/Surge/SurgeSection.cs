@@ -23,14 +23,17 @@ internal sealed class SurgeSection(BenchmarkOptions options)
 
     internal async Task RunAsync()
     {
-        List<string[]> lines = [];
+        Dictionary<Row, List<string[]>> rounds = _rows.ToDictionary(row => row, _ => new List<string[]>());
         List<string> servers = [];
-        foreach (Row row in _rows)
+        for (int round = 0; round < options.Rounds; round++)
         {
-            await using Cluster cluster = await row.StartAsync();
-            servers.Add(await cluster.DescribeAsync());
-            lines.Add([row.Title, .. await MeasureAsync(cluster, options.LoadTime ?? TimeSpan.FromSeconds(30))]);
-            await Console.Error.WriteLineAsync(string.Join(" | ", lines[^1]));
+            foreach (Row row in _rows)
+            {
+                await using Cluster cluster = await row.StartAsync();
+                servers.Add(await cluster.DescribeAsync());
+                rounds[row].Add([row.Title, .. await MeasureAsync(cluster, options.LoadTime ?? TimeSpan.FromSeconds(30))]);
+                await Console.Error.WriteLineAsync(string.Join(" | ", rounds[row][^1]));
+            }
         }
 
         string[] head =
@@ -42,10 +45,15 @@ internal sealed class SurgeSection(BenchmarkOptions options)
             "During the surge",
             "Rejections",
             "Timeouts and errors",
-            "Failed probes",
+            "Failed probes (%)",
             "Leader elections",
         ];
-        Report.Write(options, "surge", string.Join(", ", servers.Distinct()), new Table(head, lines));
+        Report.Write(
+            options,
+            "surge",
+            string.Join(", ", servers.Distinct()),
+            new Table(head, [.. _rows.Select(row => Table.MedianRow(rounds[row]))])
+        );
     }
 
     private static async Task<string[]> MeasureAsync(Cluster cluster, TimeSpan duration)
@@ -69,7 +77,7 @@ internal sealed class SurgeSection(BenchmarkOptions options)
             Table.Number(during.PerSecond),
             $"{during.Rejections:N0}",
             $"{during.Failures:N0}",
-            $"{seen.FailedProbes} of {seen.Probes}",
+            $"{100.0 * seen.FailedProbes / seen.Probes:0}",
             $"{await cluster.EpochAsync() - epoch}",
         ];
     }

@@ -38,17 +38,18 @@ internal sealed class ZooKeeperClientsSection(BenchmarkOptions options)
             rows.Add(RowOf($"ZooKeeperNetEx, {callers} at a time", netEx));
         }
 
-        Report.Write(options, "zookeeper", await ensemble.DescribeAsync(), new Table(["Client", "Writes/s", "Disconnections"], rows));
+        Report.Write(
+            options,
+            "zookeeper",
+            await ensemble.DescribeAsync(),
+            new Table(["Client", "Writes/s", "Disconnections in a round"], rows)
+        );
     }
 
     private static string PathOf(int caller) => $"/caller-{caller}";
 
     private static string[] RowOf(string title, List<Round> rounds) =>
-        [
-            title,
-            Table.Number(rounds.Select(round => round.Rate).Order().ElementAt(rounds.Count / 2)),
-            $"{rounds.Sum(round => round.Disconnections)}",
-        ];
+        [title, Table.Median(rounds.Select(round => round.Rate)), Table.Median(rounds.Select(round => $"{round.Disconnections}"))];
 
     private static async Task<Round> MeasureOwnAsync(string server, int callers, TimeSpan time)
     {

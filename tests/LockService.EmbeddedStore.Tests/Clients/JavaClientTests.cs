@@ -8,23 +8,6 @@ namespace LockService.EmbeddedStore.Tests.Clients;
 [Trait("Category", "Integration")]
 public sealed class JavaClientTests(ZooKeeperFixture store) : IClassFixture<ZooKeeperFixture>
 {
-    private static readonly string[] s_jars =
-    [
-        "curator-recipes.jar",
-        "curator-framework.jar",
-        "curator-client.jar",
-        "guava.jar",
-        "zookeeper.jar",
-        "zookeeper-jute.jar",
-        "commons-cli.jar",
-        "slf4j-api.jar",
-        "slf4j-nop.jar",
-        "netty-handler.jar",
-        "netty-transport.jar",
-        "netty-common.jar",
-        "netty-buffer.jar",
-    ];
-
     [Fact]
     public async Task Curator_lock_counter_queue_leader_and_cache_recipes_work() =>
         Assert.Equal(
@@ -48,9 +31,8 @@ public sealed class JavaClientTests(ZooKeeperFixture store) : IClassFixture<ZooK
     /// <summary>Runs a Java program and returns the lines of its standard output.</summary>
     private static async Task<string[]> RunAsync(params string[] arguments)
     {
-        string classPath = string.Join(':', s_jars.Select(jar => Path.Combine("/usr/share/java", jar)));
         using Process java = Process.Start(
-            new ProcessStartInfo("java", ["-Xmx128m", "-XX:TieredStopAtLevel=1", "-cp", classPath, .. arguments])
+            new ProcessStartInfo("java", ["-Xmx128m", "-XX:TieredStopAtLevel=1", "-cp", CuratorJars.ClassPath, .. arguments])
             {
                 RedirectStandardOutput = true,
             }

@@ -8,24 +8,6 @@ namespace LockService.Api.Tests.EndToEnd.Bridges;
 /// <summary>Curator's <c>InterProcessReadWriteLock</c> or <c>InterProcessMutex</c>, in a JVM that compiles its program when it starts.</summary>
 internal sealed class CuratorLocks : IBridgedClient
 {
-    private const string Directory = "/usr/share/java";
-
-    private static readonly string[] s_jars =
-    [
-        "curator-recipes.jar",
-        "curator-framework.jar",
-        "curator-client.jar",
-        "guava.jar",
-        "zookeeper.jar",
-        "zookeeper-jute.jar",
-        "slf4j-api.jar",
-        "slf4j-nop.jar",
-        "netty-handler.jar",
-        "netty-transport.jar",
-        "netty-common.jar",
-        "netty-buffer.jar",
-    ];
-
     private readonly ConcurrentDictionary<int, TaskCompletionSource<string>> _asked = new();
     private readonly bool _isMutex;
     private readonly Process _process;
@@ -35,7 +17,6 @@ internal sealed class CuratorLocks : IBridgedClient
     internal CuratorLocks(string zooKeeper, bool isMutex)
     {
         _isMutex = isMutex;
-        string classPath = string.Join(':', s_jars.Select(jar => Path.Combine(Directory, jar)));
         _process = Process.Start(
             new ProcessStartInfo(
                 "java",
@@ -43,7 +24,7 @@ internal sealed class CuratorLocks : IBridgedClient
                     "-Xmx128m",
                     "-XX:TieredStopAtLevel=1",
                     "-cp",
-                    classPath,
+                    CuratorJars.ClassPath,
                     Path.Combine(AppContext.BaseDirectory, "java", "CuratorLocks.java"),
                     zooKeeper,
                 ]
