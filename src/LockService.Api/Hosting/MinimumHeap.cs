@@ -14,8 +14,8 @@ namespace LockService.Api.Hosting;
 internal static class MinimumHeap
 {
     /// <summary>
-    /// The smallest heap in which a store of the default size is known to drain when both its data and its idempotency records are at
-    /// their limits. A heap of 88 MiB sometimes fails.
+    /// The smallest heap in which a store of the default size drains when both its small messages and its idempotency records are at
+    /// their limits. Dequeue responses of several megabytes need more, but a higher minimum would stop installations that have none.
     /// </summary>
     private const int HeapMebibytes = 96;
 
