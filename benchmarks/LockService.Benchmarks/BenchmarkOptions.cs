@@ -14,7 +14,7 @@ internal sealed record BenchmarkOptions
         Usage: {Launcher} COMMAND [OPTION VALUE]...
 
         Commands:
-          all         The sections below, in about 80 minutes
+          all         The sections below, in about an hour
           deployed    Three instances with idempotency keys and network delays, beside etcd and PostgreSQL
           libraries   The same lock cycles through each of the five client libraries, beside plain HTTP
           curator     A busy semaphore, an election's handovers and the readers of one lock, beside Apache Curator
