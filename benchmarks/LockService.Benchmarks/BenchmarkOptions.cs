@@ -33,11 +33,11 @@ internal sealed record BenchmarkOptions
           --against EXECUTABLE   all but libraries, failover and zookeeper: alternate with this build. Its figures are not written to --page (none)
           --rows A,B             every section but startup and zookeeper: only these rows. An unknown name prints the list (all rows)
           --systems A,B          queues: only these of one, two (instances on ZooKeeper), rabbitmq, postgres, embedded, postgres-single (all)
-          --warm-up S            deployed, libraries, curator, holders, queues, startup: the warm-up of ZooKeeper's JIT compilers, in seconds (120)
-          --rounds N             every section but backlog: the number of rounds (3)
-          --seconds S            deployed, libraries, curator, embedded, queues: the length of a round (2)
+          --warm-up S            deployed, libraries, curator, holders, queues, startup, zookeeper: the warm-up of ZooKeeper's JIT compilers, in seconds (120)
+          --rounds N             every section but backlog: the number of rounds. An odd number has an exact median (3)
+          --seconds S            deployed, libraries, curator, embedded, queues, zookeeper: the length of a round (2)
           --load-seconds S       startup: the time until full speed is measured, and under the CPU limit (60). surge: its length (30).
-                                 backlog: the time after the outage (40). holders: the length of a row (20)
+                                 backlog: the time after the outage (40). holders: the length of a round (20)
         """;
 
     internal string? Page { get; init; }

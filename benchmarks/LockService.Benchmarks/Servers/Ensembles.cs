@@ -52,7 +52,10 @@ internal static partial class Ensembles
         string[] settings =
         [
             heap == shippedHeap ? $"the shipped heap of {heap} GiB" : $"a heap of {heap} GiB instead of the shipped {shippedHeap} GiB",
-            .. arguments.Except(ShippedJvmArguments).Where(argument => !IsHeapLimit(argument)).Select(argument => $"`{argument}`"),
+            .. arguments
+                .Except(ShippedJvmArguments)
+                .Where(argument => !IsHeapLimit(argument))
+                .Select(argument => $"the extra flag `{argument}`"),
         ];
         return $"ZooKeeper {await leader.VersionAsync()} ({string.Join(", ", settings)})";
     }

@@ -10,7 +10,7 @@ namespace LockService.Benchmarks.Startup;
 /// Measures how soon new instances reach full speed, how much CPU time and memory they use, and how one copes with a low CPU limit.
 /// </summary>
 /// <remarks>
-/// ZooKeeper's JIT compilers are busy for over a minute, and again when instances start. On two cores they then take about as much CPU
+/// ZooKeeper's JIT compilers are busy for minutes, and again when instances start. On two cores they then take about as much CPU
 /// time as the instances, so a rate depends on when it is measured. New instances therefore alternate with warm ones on the same ensemble.
 /// </remarks>
 internal sealed class StartupSection(BenchmarkOptions options, ZooKeeperEnsemble ensemble)
@@ -103,7 +103,7 @@ internal sealed class StartupSection(BenchmarkOptions options, ZooKeeperEnsemble
     {
         long start = TimeProvider.System.GetTimestamp();
         await using Instances instances = await Instances.StartAsync(ensemble, build.Executable, count: 2);
-        build.Start.Add(new("Time until both are ready (s)", $"{TimeProvider.System.GetElapsedTime(start).TotalSeconds:0.0}"));
+        build.Start.Add(new("Time until both are ready (s)", Table.Number(TimeProvider.System.GetElapsedTime(start).TotalSeconds)));
         CrowdFigures first = await RunCrowdAsync(instances, s_firstSeconds);
         build.Start.Add(new($"Lock cycles per second in the first {s_firstSeconds.TotalSeconds} s", Rate(first)));
     }

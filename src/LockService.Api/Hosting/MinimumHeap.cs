@@ -14,8 +14,8 @@ namespace LockService.Api.Hosting;
 internal static class MinimumHeap
 {
     /// <summary>
-    /// The smallest heap in which a store of the default size drains when both its small messages and its idempotency records are at
-    /// their limits. Dequeue responses of several megabytes need more, but a higher minimum would stop installations that have none.
+    /// The smallest heap in which a store of the default size can be drained when it is full of small messages and idempotency records.
+    /// Dequeue responses of several megabytes need more, but a higher minimum would also stop installations that have only small messages.
     /// </summary>
     private const int HeapMebibytes = 96;
 
