@@ -17,7 +17,10 @@ internal sealed record Table(string[] Head, IReadOnlyList<string[]> Rows)
     /// <summary>Formats the median of the rounds' figures. If the highest is at least twice the lowest, their range follows in brackets.</summary>
     internal static string Median(IEnumerable<double> rounds) => Median(rounds.Select(Number));
 
-    /// <summary>Like the other overload, for formatted cells. If the cells differ and are not all figures, it lists them all.</summary>
+    /// <summary>
+    /// Merges the rounds' cells into their median, followed by their range if the highest is at least twice the lowest. Cells that differ
+    /// and are not all numbers are listed instead, separated by slashes.
+    /// </summary>
     internal static string Median(IEnumerable<string> rounds)
     {
         string[] cells = [.. rounds];
